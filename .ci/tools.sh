@@ -17,8 +17,8 @@ if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
     # The tests start their own DNS server. The package's service would answer for the whole machine.
     if [[ " ${missing[*]} " = *" knot "* ]] && command -v systemctl >/dev/null; then systemctl disable --now knot >/dev/null 2>&1; fi
   fi
-  # Extracts one program, because installing the package would start a service.
-  if ! command -v promtool >/dev/null; then
+  # Extracts the programs, because installing the package would start a service.
+  if ! { command -v promtool && command -v prometheus; } >/dev/null; then
     [ ${#missing[@]} -gt 0 ] || apt-get update -qq >"$work/apt.log" 2>&1 || tail -3 "$work/apt.log"
     if (cd "$work" && apt-get download -qq prometheus && dpkg-deb -x prometheus_*.deb prometheus) >"$work/promtool.log" 2>&1; then
       export PATH="$work/prometheus/usr/bin:$PATH"

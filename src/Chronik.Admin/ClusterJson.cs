@@ -26,6 +26,7 @@ internal sealed record PlanAnswer(IReadOnlyList<BalancerMove> Moves, IReadOnlyLi
 [JsonSerializable(typeof(PlanAnswer))]
 [JsonSerializable(typeof(StopAnswer))]
 [JsonSerializable(typeof(FailureReport))]
+[JsonSerializable(typeof(TriedAddress[]))]
 [JsonSerializable(typeof(JsonNode))]
 [JsonSerializable(typeof(RestoreAnswer))]
 [JsonSerializable(typeof(BackupAnswer))]

@@ -1,20 +1,18 @@
 // The overview's sentences about the backup.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { backupFindings, backupSummary } from '../../src/Chronik.WebConsole/Web/backup.js';
+import { backupSummary } from '../../src/Chronik.WebConsole/Web/backup.js';
 
 const whole = { store: 's3://b', secondsBehind: 0, pendingBytes: 0, lostObjects: 0, uncopiedCount: 0, uncopied: [] };
 const healthy = { partitions: { leaderless: 0 }, nodes: [{ leads: 3, report: {} }, { leads: 0 }] };
 
-test('a complete backup is up to date, and raises no alarm', () => {
+test('a complete backup is up to date', () => {
   assert.equal(backupSummary(whole, healthy), 'The backup in s3://b is up to date.');
-  assert.deepEqual([backupFindings(whole), backupFindings(undefined)], [[], []]);
 });
 
 test('a backup with a fault is not called up to date', () => {
-  for (const [fault, kind] of [[{ problem: 'no answer' }, 'warn'], [{ lostObjects: 2 }, 'bad']]) {
+  for (const fault of [{ problem: 'no answer' }, { lostObjects: 2 }]) {
     assert.equal(backupSummary({ ...whole, ...fault }, healthy), 'The backup in s3://b has a problem.');
-    assert.equal(backupFindings({ ...whole, ...fault })[0].kind, kind);
   }
 });
 
@@ -33,10 +31,6 @@ test('what the brokers do not know is called unknown', () => {
 test('the restore point has its time, and the partition that holds the next one back', () => {
   const held = { ...whole, restorableTo: '2027-01-15T12:00:00+00:00', heldBackBy: 'orders-3: it has no leader that answers' };
   assert.match(backupSummary(held, healthy), /restorable to 2027-01-1.* The next restore point waits for orders-3: it has no leader/);
-});
-
-test('a warning about the store is a finding', () => {
-  assert.deepEqual(backupFindings({ ...whole, warnings: ['it keeps versions'] }).map(one => one.more), ['it keeps versions']);
 });
 
 test('the first topics without a copy are named', () => {

@@ -31,7 +31,7 @@ internal sealed record DropWarning(string Group, string Topic, long Count, bool 
             .Select(topic => Of(group.Group, topic.Key, JobCounts.Sum(topic), now)).OfType<DropWarning>(),
     ];
 
-    public string InWords() =>
-        $"dropped {(IsPartial ? "at least " : "")}{Words.Count(Count, "failed or expired record")} of {Topic}, "
-        + $"the last one {Words.Duration(TimeSpan.FromSeconds(AgeSeconds))} ago";
+    public string CountInWords() => $"dropped {(IsPartial ? "at least " : "")}{Words.Count(Count, "failed or expired record")} of {Topic}";
+
+    public string InWords() => $"{CountInWords()}, the last one {Words.Duration(TimeSpan.FromSeconds(AgeSeconds))} ago";
 }

@@ -12,6 +12,13 @@ internal sealed record FailureReport(
 {
     /// <summary>The groups that have recently dropped records; null from old versions.</summary>
     public IReadOnlyList<DropWarning>? Dropped { get; init; }
+
+    /// <summary>All that the caller may see, also those of nodes and groups; the serious ones first. Null from old versions.</summary>
+    public IReadOnlyList<Problem>? Problems { get; init; }
+
+    /// <summary>Adds problems. A report without a list gets those of its queues, too.</summary>
+    public FailureReport With(IEnumerable<Problem> further) =>
+        this with { Problems = [.. further.Concat(Problems ?? QueueProblems.Of(this)).OrderBy(problem => problem.Level != Problem.Bad)] };
 }
 
 /// <param name="Topic">The topic in which the records wait.</param>

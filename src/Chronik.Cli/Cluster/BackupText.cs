@@ -147,7 +147,8 @@ internal static class BackupText
             { LatestUpload: { } at, Cut: > 0 } => $"{topic.Records} records; the store's last upload was at {Utc(at)}",
             { LatestUpload: { } at } => $"{topic.Records} records, the last ones copied at {Utc(at)}",
             { Name: TopicNames.TransactionState } => "no records: a restore needs none",
-            _ => "no records: they are lost",
+            { Missing: > 0 } => "no records",
+            _ => "no records in the store: it was empty, or they are lost",
         };
         string missing = topic.Missing > 0 ? $"; {topic.Missing} more are missing" : "";
         string cut = topic.Cut > 0 ? $"; {topic.Cut} later ones are cut" : "";

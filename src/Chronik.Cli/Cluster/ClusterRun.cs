@@ -34,13 +34,19 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
     public async Task<int> StatusAsync()
     {
         ClusterStatus status = await client.StatusAsync(stop);
+        Task<TriedAddress[]> trying = AdvertisedAddresses.TryAsync(status, stop);
         FailureReport failures =
             status.Level < FeatureLevel.RecordAware ? new([], [], More: 0, IsIncomplete: false) : await client.FailuresAsync(stop);
+        TriedAddress[] tried = await trying;
+        failures = failures.With(AdvertisedAddresses.ProblemsOf(tried));
         JsonNode json = JsonSerializer.SerializeToNode(status, ClusterJson.Default.ClusterStatus)!;
         json["failures"] = JsonSerializer.SerializeToNode(failures, ClusterJson.Default.FailureReport);
-        await ShowAsync(json, ClusterJson.Default.JsonNode, _ => ClusterText.Of(status) + FailureText.Of(failures));
+        json["addresses"] = JsonSerializer.SerializeToNode(tried, ClusterJson.Default.TriedAddressArray);
+        await ShowAsync(
+            json, ClusterJson.Default.JsonNode,
+            _ => $"{ClusterText.Of(status)}\n{AdvertisedAddresses.Summary(tried)}{ProblemText.Of(failures)}");
 
-        // Scripts wait for the exit code 0 to know that there is a controller, so dead letters and blocked schedules do not change it.
+        // Scripts wait for the exit code 0 to know that there is a controller, so other problems do not change it.
         return status.Problem is null ? ExitCodes.Done : throw new CommandException(status.Problem);
     }
 

@@ -51,7 +51,8 @@ internal static class GroupCommands
                 List<string> problems = await Backlogs.LetterProblemsAsync(session.Cluster, group);
                 if (await OpenLetters.DescribeAsync(session.Cluster, group) is { } open) problems.Add(open);
                 problems.AddRange(DropWarning.Of(group, DateTimeOffset.UtcNow).Select(drop => $"{drop.InWords()}. {DropWarning.Cure}"));
-                problems.AddRange(BlockingJob.WorstOf(group).Select(row => row.Blocking!.InWords(row.Topic, row.Partition)));
+                problems.AddRange(
+                    BlockingJob.WorstOf(group).Select(row => $"{row.Blocking!.InWords(row.Topic, row.Partition)} {row.Blocking.Advice()}"));
                 foreach (string problem in problems) session.PrintNote(TerminalText.Escape($"{group.Group}: {problem}"));
             }
 

@@ -31,7 +31,7 @@ internal static class ApiV1
             ApiJson.Default.SessionAnswer, ClusterApi.SessionAsync),
         Get(Operators, "cluster", "The nodes, counts of partitions with problems, and the work of the last 15 minutes",
             StatusJson.Default.ClusterReport, call => call.Api.View.ClusterAsync()),
-        Get(OperatorsAndClients, "failures", "Blocked schedules and dead letters, letters that nobody has handled, and dropped records",
+        Get(OperatorsAndClients, "failures", "The list of problems: of nodes, partitions, the backup, groups, schedules and queues",
             ApiJson.Default.FailureReport, call => call.Api.Failures.ReportAsync(call.Caller)),
         Get(Operators, "nodes", "The nodes",
             ApiJson.Default.IReadOnlyListNodeRow, async call => (await call.Api.View.ClusterAsync()).Nodes),

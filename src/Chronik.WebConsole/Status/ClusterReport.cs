@@ -1,3 +1,4 @@
+using Chronik.Admin;
 using Chronik.Metadata;
 
 namespace Chronik.WebConsole;
@@ -28,6 +29,9 @@ internal sealed record ClusterReport
 
     /// <summary>Null without an object store.</summary>
     public BackupStatus? Backup { get; init; }
+
+    /// <summary>The entries of the list of problems that are about nodes, partitions and the backup.</summary>
+    public IReadOnlyList<Problem> Problems { get; init; } = [];
 
     /// <summary>The samples of all nodes from the last 15 minutes, including nodes that are gone.</summary>
     public required SampleSeries Samples { get; init; }

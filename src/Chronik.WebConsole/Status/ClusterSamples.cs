@@ -63,6 +63,16 @@ internal sealed class ClusterSamples(TimeProvider time)
         lock (_lock) return _nodes.TryGetValue(node, out NodeHistory? history) ? history.AnsweredAt * StepSeconds : null;
     }
 
+    /// <summary>True if a node has answered a Produce request in one of its last samples.</summary>
+    public bool HasWrites(int node)
+    {
+        lock (_lock)
+        {
+            return _nodes.TryGetValue(node, out NodeHistory? history) && history.Newest > CurrentStep - Samples.Count
+                && Enumerable.Range(0, FreshSteps).Any(age => history.At(history.Newest - age)?[SampleSeries.ProduceTime] is not null);
+        }
+    }
+
     /// <summary>Adds a node's samples of itself.</summary>
     /// <param name="clock">The node's clock, in seconds since 1970.</param>
     public void AddSamples(int node, long clock, SampleSeries samples)

@@ -1,3 +1,4 @@
+using Chronik.Admin;
 using Chronik.Broker;
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;
@@ -18,6 +19,7 @@ internal sealed class ClusterView : IDisposable
 
     private readonly ChronikNode _node;
     private readonly ClusterSamples _samples;
+    private readonly NodesWithoutWrites _unusedNodes;
     private readonly PeriodicTimer _watchTimer = new(WatchInterval);
     private CachedValue<ClusterReport>? _report;
     private NodeGroups? _ownGroups;
@@ -30,6 +32,7 @@ internal sealed class ClusterView : IDisposable
         _node = node;
         _samples = samples;
         States = new PartitionStates(node);
+        _unusedNodes = new NodesWithoutWrites(() => ClusterLogs.CollectAsync(node, topics: null), LeaderOf, TimeProvider.System);
         _ = WatchAsync();
     }
 
@@ -89,6 +92,9 @@ internal sealed class ClusterView : IDisposable
         }
     }
 
+    private int LeaderOf(string topic, int partition) =>
+        _node.Metadata.Topics.TryGetValue(topic, out TopicImage? known) ? _node.Locate(known.Id, partition)?.Leader.Value ?? -1 : -1;
+
     private bool IsReachablePeer(NodeId id) => id != _node.Id && _node.IsSelfOrReachable(id);
 
     /// <summary>
@@ -123,7 +129,7 @@ internal sealed class ClusterView : IDisposable
         IEnumerable<BrokerImage> brokers = image.Brokers.Values.OrderBy(broker => broker.Id.Value);
         PartitionTally tally = new(_node, image, States);
         IReadOnlyList<TopicRisk> risks = new TopicRisks(image, _node.Settings).All();
-        return new ClusterReport
+        ClusterReport report = new()
         {
             ClusterId = _node.ClusterId,
             Self = _node.Id.Value,
@@ -146,6 +152,8 @@ internal sealed class ClusterView : IDisposable
             Backup = _node.Backup.CombineStatuses(answers.Select(one => one.Answer?.Self?.Backup)),
             Samples = _samples.CombinedSeries(),
         };
+        IReadOnlyList<Problem> unused = await _unusedNodes.FindAsync(report.Nodes, _samples.HasWrites).ConfigureAwait(false);
+        return report with { Problems = [.. ClusterProblems.Of(report), .. unused] };
     }
 
     private static string? UseOf(BrokerImage broker) => broker switch

@@ -16,6 +16,9 @@ internal sealed record SampleSeries
     /// </summary>
     public const int FirstTime = 6;
 
+    /// <summary>The index of <see cref="ProduceHigh"/>.</summary>
+    public const int ProduceTime = 8;
+
     /// <summary>When the last value was taken, in seconds since 1970; 0 if there is none.</summary>
     public required long End { get; init; }
 

@@ -64,7 +64,7 @@ internal sealed class Samples : IDisposable
             Put(5, counters.Elections - _last.Elections);
             Put(6, PercentileMs(_last.Commits, counters.Commits, 0.5));
             Put(7, PercentileMs(_last.Commits, counters.Commits, 0.99));
-            Put(8, PercentileMs(_last.Produces, counters.Produces, 0.99));
+            Put(SampleSeries.ProduceTime, PercentileMs(_last.Produces, counters.Produces, 0.99));
             Put(9, PercentileMs(_last.Syncs, counters.Syncs, 0.99));
             _last = counters;
             _lastAt = now;

@@ -9,10 +9,10 @@ import { bytes, count, duration, moment, plural } from './format.js';
 
 const namesMax = 5;
 
-/** @type {(cluster: import('./outage.js').Cluster) => boolean} Only a partition's leader knows how far its copy is. */
+/** @type {(cluster: import('./nodeWords.js').Cluster) => boolean} Only a partition's leader knows how far its copy is. */
 const allLeadersAnswer = ({ partitions, nodes }) => partitions.leaderless === 0 && nodes.every(node => node.report || node.leads === 0);
 
-/** @type {(backup: Backup, cluster: import('./outage.js').Cluster) => string} Why the backup may lack more than it says. */
+/** @type {(backup: Backup, cluster: import('./nodeWords.js').Cluster) => string} Why the backup may lack more than it says. */
 function doubtOf({ unknownPartitions = 0 }, cluster) {
   if (!allLeadersAnswer(cluster)) return ': some partitions have no leader that answers';
   return unknownPartitions > 0 ? `: the state of ${plural(unknownPartitions, 'partition')} is unknown` : '';
@@ -33,21 +33,11 @@ function restorePointOf({ restorableTo, heldBackBy }) {
   return heldBackBy ? `${time} The next restore point waits for ${heldBackBy}.` : time;
 }
 
-/** @type {(backup: Backup, cluster: import('./outage.js').Cluster) => string} */
+/** @type {(backup: Backup, cluster: import('./nodeWords.js').Cluster) => string} */
 export function backupSummary(backup, cluster) {
   const { store, uncopiedCount, uncopied } = backup;
   const age = stateOf(backup, doubtOf(backup, cluster));
   const more = uncopiedCount > namesMax ? ` and ${count(uncopiedCount - namesMax)} more` : '';
   const lacks = uncopiedCount > 0 ? ` It lacks ${plural(uncopiedCount, 'topic')}: ${uncopied.slice(0, namesMax).join(', ')}${more}.` : '';
   return `The backup in ${store} ${age}.${restorePointOf(backup)}${lacks}`;
-}
-
-/** @type {(backup?: Backup) => import('./outage.js').Finding[]} */
-export function backupFindings(backup) {
-  /** @type {import('./outage.js').Finding[]} */
-  const warnings = (backup?.warnings ?? []).map(more => ({ kind: 'warn', what: 'The object store weakens a promise.', more }));
-  if (backup?.problem) return [{ kind: 'warn', what: 'Nothing is copied to the backup.', more: backup.problem }, ...warnings];
-  if (!backup?.lostObjects) return warnings;
-  const what = `The backup lacks ${plural(backup.lostObjects, 'object')} that the brokers cannot replace by themselves.`;
-  return [{ kind: 'bad', what, todo: 'Put them back. This command names the records:', command: 'verify --quick' }, ...warnings];
 }

@@ -6,7 +6,7 @@ import { count, number, plural } from './format.js';
 
 /**
  * @import { Arrow, Box } from './arrows.js'
- * @import { Cluster, Move, Node } from './outage.js'
+ * @import { Cluster, Move, Node } from './nodeWords.js'
  */
 
 const arrowsMax = 8;

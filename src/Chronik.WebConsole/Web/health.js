@@ -3,19 +3,13 @@ import { html } from './html.js';
 import { link } from './address.js';
 import { usePolled } from './api.js';
 import { clock, count, plural } from './format.js';
-import { findings, partitionsHave } from './outage.js';
 import { Command } from './parts.js';
 
 const namesMax = 6;
 
-/** The findings of a polled cluster and of the groups, the serious ones first. An old report says nothing about the present. */
-export function allFindings(cluster, groupFindings) {
-  const all = [...cluster.data && !cluster.error ? findings(cluster.data) : [], ...groupFindings];
-  return [...all.filter(one => one.kind === 'bad'), ...all.filter(one => one.kind !== 'bad')];
-}
-
-/** The command names this node, so that a copy never changes another cluster. */
-const clusterCommand = words => `chronik cluster ${words} --http ${location.protocol === 'https:' ? location.origin : location.host}`;
+/** A command of the cluster names this node, so that a copy never changes another cluster. */
+const withAddress = command => command.startsWith('chronik cluster ')
+  ? `${command} --http ${location.protocol === 'https:' ? location.origin : location.host}` : command;
 
 /** Names the first partitions without a leader. The broker lists those of internal topics last. */
 function Leaderless({ total }) {
@@ -26,17 +20,17 @@ function Leaderless({ total }) {
     [i ? ', ' : ': ', html`<a class="within" href=${link(['topics', row.topic, 'partitions'])}>${row.topic}-${row.partition}</a>`]);
   const rest = rows.length > 0 && total > rows.length
     && [' and ', html`<a class="within" href=${link(['partitions'], worst)}>${count(total - rows.length)} more</a>`];
-  return html`${partitionsHave(total)} no leader${names}${rest}. `;
+  return html`${plural(total, 'partition')} ${total === 1 ? 'has' : 'have'} no leader${names}${rest}. `;
 }
 
-function Finding({ finding: { kind, what, leaderless, more, clients, todo, command, href } }) {
+function Problem({ problem: { level, what, sinceMs, more, clients, advice, command, page }, leaderless }) {
   return html`
-    <div class="notice finding ${kind}">
-      <b>${href ? html`<a class="within" href=${href}>${what}</a>` : what}</b>
+    <div class="notice finding ${level}">
+      <b>${page ? html`<a class="within" href=${page}>${what}</a>` : what}${sinceMs && ` Last heard at ${clock(sinceMs)}.`}</b>
       ${(leaderless > 0 || !!more) && html`<p>${leaderless > 0 && html`<${Leaderless} total=${leaderless} />`}${more}</p>`}
       ${clients && html`<p><strong>Clients notice:</strong> ${clients}</p>`}
-      ${todo && html`<p><strong>What to do:</strong> ${todo}</p>`}
-      ${command && html`<${Command} text=${clusterCommand(command)} />`}
+      ${advice && html`<p><strong>What to do:</strong> ${advice}</p>`}
+      <${Command} text=${withAddress(command)} />
     </div>`;
 }
 
@@ -52,12 +46,11 @@ function Well({ cluster: { nodes, partitions }, lacksGroups }) {
 }
 
 /** Without a present report of the cluster, nobody can say that all is well. */
-export function Health({ cluster, groupFindings, lacksGroups }) {
-  const found = allFindings(cluster, groupFindings);
-  const isWell = !found.length && cluster.data && !cluster.error;
+export function Health({ cluster, problems, lacksGroups }) {
+  const isWell = !problems.length && cluster.data && !cluster.error;
   return html`
     <div class="findings" aria-live="polite">
-      ${found.map(one => html`<${Finding} finding=${one} />`)}
+      ${problems.map(one => html`<${Problem} problem=${one} leaderless=${one.kind === 'outage' && cluster.data.partitions.leaderless} />`)}
       ${isWell && html`<${Well} cluster=${cluster.data} lacksGroups=${lacksGroups} />`}
     </div>`;
 }

@@ -6,7 +6,7 @@ import { last } from './charts.js';
 import { toneOf } from './clusterPicture.js';
 import { bytes, count, duration, known, milliseconds, plural } from './format.js';
 import { Health } from './health.js';
-import { since } from './outage.js';
+import { since } from './nodeWords.js';
 import { Badge, Figure, Heading, Loaded, say, Section, Table } from './parts.js';
 
 function Drain({ node }) {
@@ -83,10 +83,10 @@ function Transfers({ cluster }) {
     <//>`;
 }
 
-export const Nodes = ({ session, cluster, groupFindings, params }) => html`
+export const Nodes = ({ session, cluster, problems, params }) => html`
   <${Heading} title="Nodes" />
   <${Loaded} of=${cluster}>${report => html`
-    <${Health} cluster=${cluster} groupFindings=${groupFindings} />
+    <${Health} cluster=${cluster} problems=${problems} />
     <div class="nodes">
       ${report.nodes.map(node =>
         html`<${NodeCard} key=${node.id} node=${node} cluster=${report} mayDrain=${!session.refusal && session.may.includes('Alter')} />`)}

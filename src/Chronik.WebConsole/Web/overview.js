@@ -6,10 +6,8 @@ import { backupSummary } from './backup.js';
 import { ClusterCharts } from './charts.js';
 import { ClusterPicture } from './clusterPicture.js';
 import { count } from './format.js';
-import { slowestOf } from './groupFindings.js';
 import { GroupTable } from './groups.js';
 import { Health } from './health.js';
-import { outage } from './outage.js';
 import { Command, Facts, Figure, Heading, Loaded, Section, Soft } from './parts.js';
 import { CreateTopic, TopicTable } from './topics.js';
 
@@ -56,7 +54,8 @@ const SlowGroups = ({ page, hasOutage }) => page.isIncomplete && hasOutage
   ? html`<${GroupTable} page=${{ ...page, isIncomplete: false }} isShort nothing="The groups are not known at the moment." />`
   : html`<${GroupTable} page=${page} isShort />`;
 
-export function Overview({ session, cluster, groups, failures, groupFindings }) {
+export function Overview({ session, cluster, failures, problems }) {
+  const groups = usePolled('groups', { order: 'lag', limit: 5 }, 5); // The answer to this request comes with the page.
   const topics = usePolled(session.refusal ? null : 'topics', largest);
   const report = cluster.data;
   const isFresh = topics.data?.total === 0 && session.mayCreateTopics;
@@ -65,7 +64,7 @@ export function Overview({ session, cluster, groups, failures, groupFindings }) 
   return html`
     <${Heading} title="Overview">${report && html`<${Soft}>Cluster ${report.clusterId}, seen by node ${report.self}<//>`}<//>
     ${session.isOperator && html`<${Loaded} of=${cluster}>${() => null}<//>`}
-    <${Health} cluster=${cluster} groupFindings=${groupFindings}
+    <${Health} cluster=${cluster} problems=${problems}
       lacksGroups=${[groups, failures].some(one => !one.data || one.error || one.data.isIncomplete)} />
     ${isFresh ? html`<${Welcome} session=${session} defaults=${topics.data.defaults} />${picture}` : html`
       <${Facts} facts=${[
@@ -86,8 +85,8 @@ export function Overview({ session, cluster, groups, failures, groupFindings }) 
             : html`<${Loaded} of=${topics}>${page => html`<${TopicTable} page=${page} isShort />`}<//>`}
         <//>
         <${Section} title="Groups with most lag">
-          <${Loaded} of=${slowestOf(groups)}>${page => html`
-            <${SlowGroups} page=${onlyReaders(page)} hasOutage=${report && outage(report)} />`}
+          <${Loaded} of=${groups}>${page => html`
+            <${SlowGroups} page=${onlyReaders(page)} hasOutage=${problems.some(one => one.kind === 'outage')} />`}
           <//>
         <//>
       </div>`}

@@ -4,16 +4,15 @@ import { html } from './html.js';
 import { render } from './render.js';
 import { go, link, useAddress } from './address.js';
 import { firstAnswers, useLostNode, usePolled } from './api.js';
-import { findingsOfFailures } from './failures.js';
 import { plural, showsUtc, switchZone } from './format.js';
 import { Group } from './group.js';
-import { findingsOfGroups, useGroups } from './groupFindings.js';
 import { Groups } from './groups.js';
-import { allFindings, NodeLost } from './health.js';
+import { NodeLost } from './health.js';
 import { Nodes } from './nodes.js';
 import { Overview } from './overview.js';
 import { Partitions } from './partitions.js';
 import { Badge, Dialog, Heading, isTyping, Loaded } from './parts.js';
+import { shownProblems } from './problems.js';
 import { Rights } from './rights.js';
 import { Subject, Subjects } from './schemas.js';
 import { Topic } from './topic.js';
@@ -85,7 +84,7 @@ function Said() {
 }
 
 const Alarm = ({ found }) =>
-  found.length > 0 && html`<a href=${link([])}><${Badge} kind=${found[0].kind}>${plural(found.length, 'problem')}<//></a>`;
+  found.length > 0 && html`<a href=${link([])}><${Badge} kind=${found[0].level}>${plural(found.length, 'problem')}<//></a>`;
 
 function Console() {
   const { parts, params } = useAddress();
@@ -94,9 +93,8 @@ function Console() {
   const page = pages.find(one => one.part === (parts[0] ?? ''));
   const cluster = usePolled(session?.isOperator || (session && page?.part === 'nodes') ? 'cluster' : null);
   const lost = useLostNode();
-  const groups = useGroups(page?.view === Overview);
   const failures = usePolled('failures', {}, page?.view === Overview ? 5 : 10);
-  const groupFindings = lost ? [] : [...findingsOfFailures(failures), ...findingsOfGroups(groups)];
+  const problems = lost ? [] : shownProblems(cluster, failures);
   const [hasHelp, setHelp] = useState(false);
   const [, setUtc] = useState(showsUtc());
   const main = useRef();
@@ -122,7 +120,7 @@ function Console() {
           html`<a href=${link([one.part])} aria-current=${one === page ? 'page' : null}>${one.title}</a>`)}
       </nav>
       <div class="aside">
-        <${Alarm} found=${lost ? [{ kind: 'bad' }] : allFindings(cluster, groupFindings)} />
+        <${Alarm} found=${lost ? [{ level: 'bad' }] : problems} />
         ${session && session.user !== 'User:ANONYMOUS' && html`<span class="soft user">${session.user.replace(/^User:/, '')}</span>`}
         <button class="quiet" title="Switch between local time and UTC" onClick=${() => { switchZone(); setUtc(showsUtc()); }}>
           ${showsUtc() ? 'UTC' : 'Local time'}
@@ -132,7 +130,7 @@ function Console() {
     </header>
     <main ref=${main} tabindex="-1">
       ${lost && html`<${NodeLost} lastAt=${lost.lastAt} session=${session} cluster=${cluster.data} />`}
-      ${session ? html`<${View} key=${place} ...${{ session, cluster, groups, failures, groupFindings, parts, params }} />`
+      ${session ? html`<${View} key=${place} ...${{ session, cluster, failures, problems, parts, params }} />`
         : html`<${Loaded} of=${caller} />`}
       ${hasHelp && html`<${Help} onClose=${() => setHelp(false)} />`}
       <${Said} />

@@ -19,7 +19,7 @@ internal static class Chromium
 
     public static string? Axe { get; } = Find("NODE_PATH", "axe-core/axe.min.js");
 
-    private static string? Find(string variable, params string[] names) => (Environment.GetEnvironmentVariable(variable) ?? "")
+    public static string? Find(string variable, params string[] names) => (Environment.GetEnvironmentVariable(variable) ?? "")
         .Split(System.IO.Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
         .SelectMany(_ => names, System.IO.Path.Combine).FirstOrDefault(File.Exists);
 }

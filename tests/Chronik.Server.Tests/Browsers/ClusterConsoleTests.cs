@@ -58,7 +58,7 @@ public sealed class ClusterConsoleTests(Browser browser)
         await tab.ShowsAsync("Number of records unknown", $"no leader answers for partition {lost}.", "2 records shown");
         await tab.GoAsync("#/nodes");
         await tab.ShowsAsync(
-            "Node 3 has been unreachable since ", $"1 partition has no leader: single-{lost}.", "What to do: Start node 3 again");
+            "Node 3 is unreachable. Last heard at ", $"1 partition has no leader: single-{lost}.", "What to do: Start node 3 again");
         Assert.Matches(
             @"since \d\d:\d\d:\d\d UTC\+05:30[\s\S]*Leads\s+unknown", await tab.Page.GetByLabel("Node 3").First.InnerTextAsync());
         foreach ((string button, string plan, string verb, bool isDraining) in ((string, string, string, bool)[])

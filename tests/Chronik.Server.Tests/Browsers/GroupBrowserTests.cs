@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Chronik.Admin;
 using Chronik.Broker;
 using Chronik.Client;
 using Chronik.Server.Tests.Api;
@@ -27,12 +28,7 @@ public sealed class GroupBrowserTests(ConsoleBroker broker, Browser browser)
         await broker.Api.CallAsync("DELETE", "groups/frozen");
 
         await using Tab tab = await browser.OpenAsync(broker.Host.HttpAddress, "#/");
-        await tab.Page.RouteAsync(
-            url => new Uri(url).AbsolutePath == "/api/v1/groups", route => route.FulfillAsync(new() { Body = answer }));
-
-        // Other tests leave dead letters in this broker.
-        const string NoFailures = """{"blocked":[],"letters":[],"more":0}""";
-        await tab.Page.RouteAsync("**/api/v1/failures", route => route.FulfillAsync(new() { Body = NoFailures }));
+        await tab.Page.RouteAsync("**/api/v1/failures", route => route.FulfillAsync(new() { Body = answer }));
         await tab.ShowsAsync("Groups with most lag");
         Assert.Equal(["?order=lag&limit=5"], await RefreshGroupsAsync(tab));
         await tab.ShowsAsync("The group frozen is stuck, 10 min", "It has not moved in refunds-0", "What to do:", "1 problem");
@@ -42,7 +38,7 @@ public sealed class GroupBrowserTests(ConsoleBroker broker, Browser browser)
 
         await tab.GoAsync("#/topics");
         await tab.ShowsAsync("Create topic");
-        Assert.Equal(["?limit=1"], await RefreshGroupsAsync(tab));
+        Assert.Empty(await RefreshGroupsAsync(tab));
         Assert.Equal("1 problem", await tab.Page.Locator("header .bad").InnerTextAsync());
     }
 
@@ -78,13 +74,14 @@ public sealed class GroupBrowserTests(ConsoleBroker broker, Browser browser)
         }
         """);
 
-    /// <summary>The node's list with one group, judged by a clock that is ahead: a group is stuck only after 90 s.</summary>
+    /// <summary>The list of problems with one group, judged by a clock that is ahead: a group is stuck only after 90 s.</summary>
     private async Task<string> AnswerInTenMinutesAsync(string group)
     {
         ChronikNode node = broker.Host.Console!.Api.Node;
         FakeTimeProvider time = new(DateTimeOffset.UtcNow.AddMinutes(10));
         ClusterGroups groups = new(node, new NodeGroups(node, time), time);
         GroupPage page = await groups.PageAsync(new ListQuery(group, "lag", 0, 5), null, (_, _) => true);
-        return JsonSerializer.Serialize(page, StatusJson.Default.GroupPage);
+        FailureReport report = new([], [], More: 0, IsIncomplete: false);
+        return JsonSerializer.Serialize(report.With(GroupProblems.Of(page.Attention)), ApiJson.Default.FailureReport);
     }
 }

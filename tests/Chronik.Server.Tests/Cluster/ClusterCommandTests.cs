@@ -15,10 +15,10 @@ public sealed class ClusterCommandTests : IAsyncLifetime
          "quorum":{"leader":1,"epoch":3,"members":[{"node":1,"isVoter":true,"lag":0},{"node":2,"isVoter":false,"lag":7}]},
          "nodes":[
           {"id":1,"state":"live","isLive":true,"isReachable":true,"isDraining":false,"isLeaving":false,"isStopping":false,"rack":"r1",
-           "dataCenter":"d1","kafka":"a:9092","akka":"a:2552","version":"0.3.0","newestLevel":4,"leaders":2,"preferredLeaders":2,
+           "dataCenter":"d1","kafka":"KAFKA","akka":"a:2552","version":"0.3.0","newestLevel":4,"leaders":2,"preferredLeaders":2,
            "replicas":3,"stuck":0,"disk":{"directory":"/d","totalBytes":2147483648,"freeBytes":1073741824,"failure":null},"standby":null},
           {"id":2,"state":"draining","isLive":true,"isReachable":true,"isDraining":true,"isLeaving":false,"isStopping":false,"rack":null,
-           "dataCenter":null,"kafka":"b:9092","akka":"b:2552","version":null,"newestLevel":4,"leaders":1,"preferredLeaders":0,"replicas":2,
+           "dataCenter":null,"kafka":"KAFKA","akka":"b:2552","version":null,"newestLevel":4,"leaders":1,"preferredLeaders":0,"replicas":2,
            "stuck":1,"disk":null,"standby":{"secondsBehind":null,"recordsBehind":5}}],
          "partitions":{"topics":1,"all":3,"underReplicated":1,"leaderless":0,"moving":1},
          "underReplicated":[{"topic":"t","partition":0,"leader":1,"replicas":[1,2],"isr":[1],"reason":"broker 2 is down"}],
@@ -34,12 +34,13 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         balancer: moving, 1 partitions left, about 60 s
 
         node  state               rack   leaders  preferred  replicas  disk free           version  level  kafka
-        1     live                d1/r1  2        2          3         1.0 GiB of 2.0 GiB  0.3.0    4      a:9092
-        2     draining (1 stuck)  -      1        0          2         ?                   ?        4      b:9092
+        1     live                d1/r1  2        2          3         1.0 GiB of 2.0 GiB  0.3.0    4      KAFKA
+        2     draining (1 stuck)  -      1        0          2         ?                   ?        4      KAFKA
         standby 2 does not have everything yet; 5 records are missing
         moving t-1: 2 -> 1, 25 %, about 30 s
         filling t-1 on 1 from 2: 1 KiB of 4 KiB
         t-0: replicas 1,2, in sync 1: broker 2 is down
+        tried from this machine: 2 of 2 advertised address(es) take connections
 
         """;
 
@@ -78,7 +79,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
             await context.Response.WriteAsync(asked switch
             {
                 _ when isStarting => """{"ok":false,"error":null,"message":"the node is starting"}""",
-                "GET /cluster/status" => _status,
+                "GET /cluster/status" => WithAddress(_status),
                 "GET /cluster/status?topic=t" => _statusOfTopic,
                 "POST /cluster/balance?dry-run=true" => Plan,
                 _ when asked.Contains("/restore", StringComparison.Ordinal) => Restore,
@@ -119,7 +120,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         The object store has these topics of the cluster old:
 
           t, 2 partitions: 9 records, the last ones copied at 2026-12-24 18:00:00 UTC; 1 more are missing
-          u, 1 partitions: no records: they are lost
+          u, 1 partitions: no records in the store: it was empty, or they are lost
 
         There is no restore point, so transactions may come back in part, and groups may skip work.
         Later records are lost. Transactions that were still open are aborted.
@@ -141,7 +142,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         (int code, string printed, string errors) = await RunAsync(command);
         Assert.Equal((0, ""), (code, errors));
         Assert.Equal(request, Assert.Single(_requests));
-        if (output is not null) Assert.Equal(output, printed);
+        if (output is not null) Assert.Equal(WithAddress(output), printed);
     }
 
     [Fact]
@@ -273,6 +274,9 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         string[] named = ["drain", "--http", "--command-config", "--no-wait", "--timeout", "--json"];
         foreach (string word in named) Assert.Contains(word, output, StringComparison.Ordinal);
     }
+
+    /// <summary>The status tries the nodes' addresses, so they must be this test's own.</summary>
+    private string WithAddress(string text) => text.Replace("KAFKA", Address, StringComparison.Ordinal);
 
     private Task<(int Code, string Output, string Errors)> RunAsync(string command) =>
         ClusterShell.RunAsync([.. command.Split(' '), "--http", Address]);

@@ -44,7 +44,7 @@ public sealed class FailureTests(ConsoleBroker shared)
         Assert.Contains("dlq.due does not exist yet", await RunAsync(host, "topic create early -c schedule.target=dlq.due"));
         await RunAsync(host, "produce later", "pay");
         await api.UntilAsync("failures", report => report.Texts("blocked.0.topic", "blocked.0.waiting") == "later 1");
-        Assert.Matches("schedule later is blocked: .*does not exist.*chronik schedule list later", await RunAsync(host, "cluster status"));
+        Assert.Matches("schedule later is blocked.*does not exist.*chronik schedule list later", await RunAsync(host, "cluster status"));
         JsonElement status = JsonElement.Parse(await RunAsync(host, "cluster status --json"));
         Assert.Equal("1 later", status.Texts("controller", "failures.blocked.0.topic"));
     }

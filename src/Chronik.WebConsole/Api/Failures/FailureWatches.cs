@@ -1,5 +1,6 @@
 using Chronik.Admin;
 using Chronik.Http;
+using Chronik.Metadata;
 
 namespace Chronik.WebConsole;
 
@@ -15,27 +16,44 @@ internal sealed class FailureWatches(ConsoleApi api)
 
     private static readonly TimeSpan CacheAge = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(3);
+    private static readonly ListQuery NoRows = new(Filter: "", Order: "name", Offset: 0, Limit: 0);
 
     private readonly CachedValue<BlockedList> _blocked = new(() => BlockedList.CollectAsync(api.Node), CacheAge);
     private readonly Dictionary<Security.Client, Watch> _watches = [];
 
-    /// <summary>Waits up to 3 s for fresh figures, and adds the groups that drop records.</summary>
+    /// <summary>The list of problems. Waits up to 3 s for fresh figures.</summary>
     public async Task<FailureReport> ReportAsync(HttpCaller caller)
     {
         Task<SeenFailures> seen = WithinAsync(caller, ReportTimeout);
-        try
+        Task<(DropWarning[] Rows, bool IsIncomplete)> drops = InTimeAsync(api.View.Groups.DropsAsync(caller.Sees), ([], true));
+        Task<GroupPage?> groups = InTimeAsync<GroupPage?>(api.View.Groups.PageAsync(NoRows, topic: null, caller.Sees)!, late: null);
+        Task<IReadOnlyList<Problem>?> ofCluster = InTimeAsync(ProblemsOfClusterAsync(caller), late: null);
+        bool isIncomplete = (await drops).IsIncomplete || await groups is null || await ofCluster is null;
+        GroupAttention? attention = (await groups)?.Attention;
+        FailureReport report = (await seen).Report((await drops).Rows, isIncomplete);
+        return report.With([.. await ofCluster ?? [], .. GroupProblems.Of(attention)]) with
         {
-            (DropWarning[] drops, bool lacksGroups) = await api.View.Groups.DropsAsync(caller.Sees).WaitAsync(ReportTimeout);
-            return (await seen).Report(drops, lacksGroups);
-        }
-        catch (TimeoutException)
-        {
-            return (await seen).Report(drops: [], lacksGroups: true);
-        }
+            More = report.More + (attention is null ? 0 : attention.Total - attention.Worst.Count),
+        };
     }
 
     /// <summary>Waits only briefly, and then returns the previous figures. For pages that must not wait for a slow count.</summary>
     public Task<SeenFailures> RecentAsync(HttpCaller caller) => WithinAsync(caller, TimeSpan.FromMilliseconds(250));
+
+    private static async Task<T> InTimeAsync<T>(Task<T> task, T late)
+    {
+        try
+        {
+            return await task.WaitAsync(ReportTimeout);
+        }
+        catch (TimeoutException)
+        {
+            return late;
+        }
+    }
+
+    private async Task<IReadOnlyList<Problem>?> ProblemsOfClusterAsync(HttpCaller caller) =>
+        caller.Sees(AclResourceType.Cluster, AclRule.ClusterName) ? (await api.View.ClusterAsync()).Problems : [];
 
     private async Task<SeenFailures> WithinAsync(HttpCaller caller, TimeSpan timeout)
     {
