@@ -130,11 +130,12 @@ public sealed partial class DashboardTests
             m => m.Groups[1].Value,
             m => (m.Groups[2].Value, Quoted().Matches(m.Groups[3].Value).Select(label => label.Groups[1].Value).ToArray()));
 
-    /// <summary>The rules, read from the file's simple layout: a key and a value on each line.</summary>
+    /// <summary>The rules, read from the file's simple layout: a key and a value on each line, unless the value is folded.</summary>
     private static List<(string Name, Dictionary<string, string> Rule)> Rules()
     {
         List<(string Name, Dictionary<string, string> Rule)> rules = new List<(string Name, Dictionary<string, string> Rule)>();
-        foreach (string line in Repository.Lines(Alerts).Select(l => l.Trim()))
+        string unfolded = Folded().Replace(string.Join('\n', Repository.Lines(Alerts)), " ");
+        foreach (string line in unfolded.Split('\n', StringSplitOptions.TrimEntries))
         {
             Match match = KeyValue().Match(line);
             if (!match.Success || line.StartsWith('#')) continue;
@@ -169,6 +170,9 @@ public sealed partial class DashboardTests
 
     [GeneratedRegex(@"^(?:- )?(\w+): (.+)$")]
     private static partial Regex KeyValue();
+
+    [GeneratedRegex(@"(?: >-)?\n {10,}(?!summary:|runbook:| )")]
+    private static partial Regex Folded();
 
     [GeneratedRegex(@"\bchronik_\w+")]
     private static partial Regex MetricName();
