@@ -14,7 +14,7 @@ internal sealed class BroadcastJobs(
     private static readonly TimeSpan LongJob = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(20);
 
-    private readonly HashSet<Type> _siblings = [];
+    private readonly SiblingLog _siblings = new("broadcast", topic, log.Inform);
     private volatile ReadRecord? _running;
     private volatile string? _whyRetrying;
     private volatile string? _whyIncomplete;
@@ -56,8 +56,7 @@ internal sealed class BroadcastJobs(
         }
         catch (SiblingException sibling) when (handle is null)
         {
-            if (_siblings.Add(sibling.Actual))
-                log.LogInformation("The broadcast of {Topic} skips the records that have the type {Sibling}", topic, sibling.Actual);
+            _siblings.Add(sibling);
         }
         catch (Exception e)
         {

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using Chronik.Model;
 using Chronik.Server.Configuration;
@@ -10,8 +9,6 @@ namespace Chronik.Client;
 internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, ClientTelemetry telemetry, ILogger log)
 {
     private readonly QueueTypes _types = new();
-    private readonly ConcurrentDictionary<(string Topic, string Group, Type Type), bool> _siblings = new();
-
     /// <exception cref="ChronikStartException">An option is not understood, or the type cannot be read in this group.</exception>
     public QueueWorker CreateWorker<T>(string topic, string group, QueueOptions options, Func<Job<T>, CancellationToken, Task> handler)
     {
@@ -23,7 +20,8 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
             Order = options.OrderByKey ? OrderOf(group, options) : null,
         };
         Traces traces = cluster.TracesOf(topic, group);
-        QueueWorker worker = new(cluster.Dialer, share, job => new(Read(share, job, traces, handler)), log)
+        SiblingLog siblings = new($"group {group}", topic, log.Inform);
+        QueueWorker worker = new(cluster.Dialer, share, job => new(Read(share, job, traces, siblings, handler)), log)
         {
             Prepare = stop => PrepareAsync(share, options, stop),
             Telemetry = telemetry,
@@ -68,7 +66,8 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
         if (options.ConfigureGroup) await group.ApplyAsync(connections);
     }
 
-    private JobCall Read<T>(ShareOptions share, Job acquired, Traces traces, Func<Job<T>, CancellationToken, Task> handler)
+    private JobCall Read<T>(
+        ShareOptions share, Job acquired, Traces traces, SiblingLog siblings, Func<Job<T>, CancellationToken, Task> handler)
     {
         ReadRecord record = acquired.Record;
         Activity? span = traces.StartProcess(record, out _);
@@ -79,13 +78,7 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
         }
         catch (SiblingException sibling)
         {
-            if (_siblings.TryAdd((share.Topic, share.Group, sibling.Actual), true))
-            {
-                log.LogInformation(
-                    "The group {Group} handles {Type}, so it skips the records of {Topic} that have the type {Sibling}",
-                    share.Group, typeof(T), share.Topic, sibling.Actual);
-            }
-
+            siblings.Add(sibling);
             Traces.EndSpan(span);
             return new JobCall(span, sibling, Handle: null);
         }

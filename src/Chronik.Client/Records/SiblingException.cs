@@ -10,6 +10,8 @@ internal sealed class SiblingException(Type actual, Type wanted) : JsonException
 {
     public Type Actual => actual;
 
+    public Type Wanted => wanted;
+
     /// <summary>Casts what the serializer of a base type has returned.</summary>
     public static T? ThrowUnless<T>(object? value) =>
         value is null or T ? (T?)value : throw new SiblingException(value.GetType(), typeof(T));

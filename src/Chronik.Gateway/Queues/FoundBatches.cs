@@ -79,7 +79,7 @@ internal sealed class FoundBatches(KafkaOffset from, int maxBytes, int maxRecord
     private BatchKeys? KeysOf(ReadBatch batch) =>
         wanted is not null && batch.Found.HasRecords && batch.Found.Next > wanted.KeysFrom ? batch.KeysFrom(wanted.KeysFrom) : null;
 
-    /// <summary>Counts the wanted records of a batch, and goes on to the first one behind it.</summary>
+    /// <summary>Counts the wanted records of a batch, and moves Next to the first wanted record after the batch.</summary>
     private void Pass(FoundBatch batch)
     {
         for (; wanted is not null && wanted.Ranges[_range].Next <= batch.Next; _range++)

@@ -18,7 +18,7 @@ internal static class HandlerQueue
         ExternalDialer dialer = new(servers, options.Connection) { Warn = log.Warn };
         MessageReader messages = new(
             share.Topic, share.Group, new MessageFactory<T>(), new(services, options.Json),
-            ActorTraces.Of(servers, share.Topic, share.Group));
+            ActorTraces.Of(servers, share.Topic, share.Group), log.Inform);
         StartTopics topics = new(options.Connection.Topics, options.Connection.TopicSettings);
         return new QueueService(services, new QueueWorker(dialer, share, ReadAsync, log))
         {

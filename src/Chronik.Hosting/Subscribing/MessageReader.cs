@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Akka.Event;
 using Chronik.Client;
 
 namespace Chronik.Hosting;
@@ -24,15 +25,19 @@ internal sealed class MessageReader
     private readonly MessageFactory _messages;
     private readonly RecordFormat _format;
     private readonly Traces _traces;
+    private readonly SiblingLog _siblings;
 
-    public MessageReader(string topic, string group, MessageFactory messages, RecordFormat format, Traces traces)
+    public MessageReader(string topic, string group, MessageFactory messages, RecordFormat format, Traces traces, Action<string> inform)
     {
+        _siblings = new SiblingLog($"group {group}", topic, inform);
         (_topic, _group, _messages, _format, _traces) = (topic, group, messages, format, traces);
         messages.WarnOfLosses(format);
     }
 
     public MessageReader(ActorSystem system, string topic, string group, MessageFactory messages)
-        : this(topic, group, messages, new RecordFormat(system), ActorTraces.Of(system.ChronikBootstrapServers(), topic, group))
+        : this(
+            topic, group, messages, new RecordFormat(system), ActorTraces.Of(system.ChronikBootstrapServers(), topic, group),
+            fact => system.Log.Info("{0}", fact))
     {
     }
 
@@ -50,8 +55,8 @@ internal sealed class MessageReader
         }
         catch (Exception e)
         {
-            if (e is SiblingException) Traces.EndSpan(span);
-            else Traces.EndSpan(span, SpanError.Of(e));
+            if (e is SiblingException sibling) _siblings.Add(sibling);
+            Traces.EndSpan(span, e is SiblingException ? null : SpanError.Of(e));
             return new ReadMessage(new Unreadable(_topic, record.Partition, record.Offset, record.Value, e.Message), span, e);
         }
     }
