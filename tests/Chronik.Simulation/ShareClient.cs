@@ -19,9 +19,12 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
     public const string GroupId = "shared";
 
     private const int Members = 4;
+    private const int OrderedRecordsInTime = 30;
 
     /// <summary>Begins the group in a run without a coordinator.</summary>
     public static readonly CoordinatorOrder Beginning = new(GroupId, ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, _ => { });
+
+    private static readonly KafkaOffset Endless = new(long.MaxValue);
 
     private readonly SimRandom _random = random;
 
@@ -71,12 +74,17 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
     {
         Stop();
         Dictionary<Group, long> ends = Partitions.ToDictionary(group => group, group => group.Check.CommittedEnd);
+        Dictionary<Group, long> openAtFirst = [];
         return new ProgressGoal(
             "the queue finishes its records", [.. sim.Topics.Living],
-            () => ends.All(one => HasFinished(one.Key, new KafkaOffset(one.Value))));
+            () => ends.Count(one => !HasFinished(one.Key, new KafkaOffset(one.Value))) == 0);
 
-        bool HasFinished(Group group, KafkaOffset end) => sim.Leader(group.Index)?.View is { } view
-            && view.Shares.Find(GroupId)?.CountOpen(view.LogStartOffset, end < view.LastStableOffset ? end : view.LastStableOffset) == 0;
+        bool HasFinished(Group group, KafkaOffset end)
+        {
+            if (CountOpen(group, end) is not { } open) return false;
+            openAtFirst.TryAdd(group, open);
+            return open <= LeftAfterDeadline(openAtFirst[group]);
+        }
     }
 
     /// <summary>At the end: the group finishes everything, and its start has passed nothing else.</summary>
@@ -84,9 +92,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
     {
         foreach (Group group in Partitions)
         {
-            bool isDone = sim.RunUntil(() => sim.Leader(group.Index)?.View is { } view && view.Shares.Find(GroupId) is { } state
-                && state.CountOpen(view.LogStartOffset, view.LastStableOffset) == 0, sim.Parameters.ProgressWithin);
-            if (!isDone)
+            if (!TryFinish(group))
             {
                 PartitionView? view = sim.Leader(group.Index)?.View;
                 ShareState? state = view?.Shares.Find(GroupId);
@@ -105,6 +111,25 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
         if (input is not AcquireShares acquire) host.Replica.HandleShareInput(input);
         else new Fetch(this, host, acquire.Member).Acquire(sim.Leases.IsVoid(host.Node) ? acquire with { Found = [] } : acquire);
     }
+
+    private bool TryFinish(Group group)
+    {
+        for (long goal = -1; goal != 0;)
+        {
+            goal = LeftAfterDeadline(CountOpen(group, Endless) ?? 0);
+            if (!sim.RunUntil(() => CountOpen(group, Endless) <= goal, sim.Parameters.ProgressWithin)) return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>A key's records take one commit each, so with order a deadline is for some of the records, not for any number.</summary>
+    private long LeftAfterDeadline(long open) => _terms.OrdersByKey ? Math.Max(0, open - OrderedRecordsInTime) : 0;
+
+    /// <summary>The stable records before an offset that are not finished; null without a leader that knows the group.</summary>
+    private long? CountOpen(Group group, KafkaOffset end) => sim.Leader(group.Index)?.View is { } view
+        ? view.Shares.Find(GroupId)?.CountOpen(view.LogStartOffset, end < view.LastStableOffset ? end : view.LastStableOffset)
+        : null;
 
     /// <summary>The share group has finished the records before it in a lost cluster.</summary>
     private long RestoredStartOf(Group group)
