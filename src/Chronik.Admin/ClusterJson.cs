@@ -31,6 +31,7 @@ internal sealed record PlanAnswer(IReadOnlyList<BalancerMove> Moves, IReadOnlyLi
 [JsonSerializable(typeof(RestoreAnswer))]
 [JsonSerializable(typeof(BackupAnswer))]
 [JsonSerializable(typeof(VerifyAnswer))]
+[JsonSerializable(typeof(ClientPage))]
 [JsonSerializable(typeof(List<KeptTopicAnswer>))]
 internal sealed partial class ClusterJson : JsonSerializerContext;
 

@@ -361,6 +361,9 @@ public sealed class ChronikNode : IBrokerNode
         int most, PartitionOrder order, string filter = "", IReadOnlySet<PartitionId>? shown = null) =>
         new LedPartitions(_parts.Partitions).Find(most, order, filter, shown);
 
+    /// <summary>The replicas on this node.</summary>
+    internal IEnumerable<Partition> LocalReplicas => _parts.Partitions.All;
+
     internal Task<List<BlockedSender>> FindBlockedSendersAsync() => BlockedSenders.FindAsync(_parts.Partitions, _parts.Node.Meters);
 
     /// <summary>Null when this node does not lead the partition.</summary>

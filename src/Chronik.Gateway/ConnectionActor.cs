@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Broker.Fitness;
+using Chronik.Gateway.Clients;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Handlers;
 using Chronik.Gateway.Network;
@@ -26,6 +27,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
     private readonly KafkaConnection _connection;
     private readonly ApiTable _apis;
     private readonly ResponseSender _sender;
+    private readonly ConnectionUse _use;
     private readonly Queue<Request> _waiting = new();
     private readonly Queue<Request> _running = new();
     private readonly List<Request> _sent = [];
@@ -41,6 +43,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
         _connection = connection;
         _apis = apis;
         _sender = ResponseSender.For(connection, () => connection.Post(SendProgress.Instance));
+        _use = new ConnectionUse(connection);
     }
 
     public string Work => "a client's request";
@@ -52,6 +55,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
         _closing = true;
         _timer?.Dispose();
         AbandonRequests();
+        _use.Close();
         if (!_sender.InFlight) _sender.Dispose();
         _connection.OnActorStopped();
     }
@@ -229,7 +233,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
             _connection.Quota.Charge(first);
             if (first.Response is null)
             {
-                first.RecordMetrics();
+                first.RecordMetrics(_use);
                 first.Release();
                 continue;
             }
@@ -258,7 +262,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
             foreach (Request request in _sent)
             {
                 _unsentResponses--;
-                request.RecordMetrics();
+                request.RecordMetrics(_use);
                 request.Release();
             }
         }
@@ -293,6 +297,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
         while (_waiting.TryDequeue(out Request? request)) request.Release();
         while (_running.TryDequeue(out Request? request))
         {
+            _use.Count(request, bytesOut: 0);
             request.Operation?.Dispose();
             request.Operation = null;
             if (request.IsDone) request.Release();

@@ -9,7 +9,7 @@ internal static class DailyCommands
     public static readonly string[] Names =
     [
         "topic", "produce", "consume", "group", "user", "acl", "quota", "token", "cluster", "partition", "transaction", "client-metrics",
-        "get", "schedule", "dead-letter", "schema", "import", "profile", "completion", LocalCommand.Name,
+        "client", "get", "schedule", "dead-letter", "schema", "import", "profile", "completion", LocalCommand.Name,
     ];
 
     public static bool Has(string word) => Names.Contains(word);

@@ -42,6 +42,7 @@ internal sealed class NodeMetrics : IDisposable
     private readonly MeterProvider _provider;
     private readonly PartitionSeries _partitions = new();
     private readonly GroupLags _groups;
+    private readonly NodeTraffic _traffic;
     private readonly ChronikNode _node;
     private readonly MeterReader _meters;
     private readonly Histogram<double> _dispatcherDelay;
@@ -55,6 +56,7 @@ internal sealed class NodeMetrics : IDisposable
         _groups = new GroupLags(
             node, host.Console!.View.OwnGroups, TimeProvider.System,
             e => log.LogLine(LogLevel.Warning, "Could not measure the lag of groups. The next scrape tries again.", e));
+        _traffic = host.Console.Traffic;
         _meter = storage.Meters.Create("Chronik.Node");
         Gauge("chronik.ready", "{flag}", "1 while this node serves clients and accepts writes.",
             () => host.WhyNotReady is null && storage.HasRoom ? 1 : 0);
@@ -125,6 +127,7 @@ internal sealed class NodeMetrics : IDisposable
     {
         ArrayBufferWriter<byte> series = new();
         _partitions.Write(series, (most, shown) => _node.FindLed(most, PartitionOrder.Trouble, shown: shown));
+        TopicSeries.Write(series, _traffic.Totals(), HttpCaller.Of(context).Sees);
         GroupSeries.Write(series, _groups.Latest(), HttpCaller.Of(context).Sees);
         if (_node.Controller == _node.Id) RiskSeries.Write(series, new TopicRisks(_node.Metadata, _node.Settings).All());
 

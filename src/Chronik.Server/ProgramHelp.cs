@@ -28,6 +28,7 @@ internal static class ProgramHelp
           cluster         Shows and changes the nodes, settings and level of a cluster
           partition       Moves partitions, and elects their leaders
           transaction     Lists and aborts open transactions
+          client          Lists the clients of a cluster, the busiest first
           client-metrics  Chooses which metrics clients send
           profile         Stores the addresses, TLS and login of clusters
           local           Runs a cluster on this machine

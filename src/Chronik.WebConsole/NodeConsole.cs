@@ -8,6 +8,7 @@ internal sealed class NodeConsole : IDisposable
 {
     private readonly ConsoleHost _host;
     private readonly Samples _samples;
+    private readonly ITimer _steps;
     private ConsoleApi? _api;
 
     public NodeConsole(ConsoleHost host)
@@ -16,10 +17,16 @@ internal sealed class NodeConsole : IDisposable
         _samples = new Samples(() => NodeCounters.Of(host.Node, host.GatewayMetrics, host.Storage), TimeProvider.System);
         ClusterSamples clusterSamples = new(TimeProvider.System);
         View = new ClusterView(host.Node, clusterSamples);
+        Traffic = new NodeTraffic(
+            () => host.Node.LocalReplicas, topic => host.Node.Metadata.TopicsById.ContainsKey(topic), TimeProvider.System);
+        TimeSpan step = TimeSpan.FromSeconds(Samples.StepSeconds);
+        _steps = TimeProvider.System.CreateTimer(_ => StepRates(), null, step, step);
         host.Node.Answers = new NodeReporter(host, this, _samples, clusterSamples).AnswerAsync;
     }
 
     public ClusterView View { get; }
+
+    public NodeTraffic Traffic { get; }
 
     /// <summary>Created on first use.</summary>
     public ConsoleApi Api => LazyInitializer.EnsureInitialized(ref _api, () => new ConsoleApi(_host, View));
@@ -42,5 +49,12 @@ internal sealed class NodeConsole : IDisposable
     {
         View.Dispose();
         _samples.Dispose();
+        _steps.Dispose();
+    }
+
+    private void StepRates()
+    {
+        Traffic.Step();
+        _host.GatewayMetrics.ClientTable.Step();
     }
 }

@@ -35,6 +35,12 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
                 Logs = await Task.Run(() => ClusterLogs.OfNode(_node, request.Topics, request.After ?? "")).ConfigureAwait(false),
             },
             NodeRequest.Blocked => new NodeAnswer { Blocked = await BlockedList.OfNodeAsync(_node).ConfigureAwait(false) },
+            NodeRequest.Clients => new NodeAnswer
+            {
+                Clients = await Task.Run(() => ClusterClients.OfNode(_node.Id, host.GatewayMetrics.ClientTable.Report(), request, most))
+                    .ConfigureAwait(false),
+            },
+            NodeRequest.Rates => new NodeAnswer { Rates = await Task.Run(console.Traffic.Rates).ConfigureAwait(false) },
             NodeRequest.Tunnel when request.Piece is { } piece =>
                 new NodeAnswer { Relayed = await console.Api.Tunnels.ServeAsync(piece).ConfigureAwait(false) },
             _ => new NodeAnswer(),

@@ -67,6 +67,8 @@ public sealed class Partition
     /// <summary>The numbers of this replica that metrics and status pages show.</summary>
     internal ReplicaStatistics Statistics { get; }
 
+    internal PartitionTraffic Traffic { get; init; } = new();
+
     /// <summary>How far this leader has restored the partition from an object store; null if it does not do that.</summary>
     internal RestoreStatus? Restore { get; set; }
 

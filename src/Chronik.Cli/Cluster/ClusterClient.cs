@@ -20,6 +20,7 @@ internal sealed class NodeFailedException(string message) : CommandException(mes
 internal sealed class ClusterClient : IDisposable
 {
     private const string RouteList = "There are /cluster/"; // The first words of a node's answer to an unknown path.
+    private const string ApiRouteList = "/api/v1/openapi.json lists"; // The same below /api.
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15); // A node answers after 10 s if there is no controller.
     private static readonly TimeSpan RestoreTimeout = TimeSpan.FromMinutes(5); // The node first lists the whole object store.
@@ -67,6 +68,10 @@ internal sealed class ClusterClient : IDisposable
             return new FailureReport([], [], More: 0, IsIncomplete: true);
         }
     }
+
+    public Task<ClientPage> ClientsAsync(string? filter, string? order, int limit, CancellationToken stop) => SendAsync(
+        HttpMethod.Get, $"/api/v1/clients?limit={limit}&order={order}&filter={Uri.EscapeDataString(filter ?? "")}",
+        ClusterJson.Default.ClientPage, stop);
 
     public Task<StopAnswer> CanStopAsync(int node, CancellationToken stop) => SendAsync(
         HttpMethod.Get, $"/cluster/nodes/{node}/can-stop", ClusterJson.Default.StopAnswer, stop, takesConflict: true);
@@ -141,6 +146,9 @@ internal sealed class ClusterClient : IDisposable
         }
     }
 
+    private static bool IsAboutUnknownPath(string? message) => message is not null
+        && (message.StartsWith(RouteList, StringComparison.Ordinal) || message.StartsWith(ApiRouteList, StringComparison.Ordinal));
+
     private CommandException FailureOf(HttpStatusCode status, string path, string body)
     {
         string? message = MessageOf(body);
@@ -152,8 +160,8 @@ internal sealed class ClusterClient : IDisposable
         {
             HttpStatusCode.InternalServerError => new NodeFailedException(message is null ? other : $"{Address}{path}: {message}"),
             HttpStatusCode.ServiceUnavailable => new NodeUnavailableException(message ?? other),
-            HttpStatusCode.NotFound when message?.StartsWith(RouteList, StringComparison.Ordinal) == true => new CommandException(
-                $"{Address} does not know {path}: it probably runs an older version. Upgrade it first."),
+            HttpStatusCode.NotFound when IsAboutUnknownPath(message) => new CommandException(
+                $"{Address} does not know {path.Split('?')[0]}: it probably runs an older version. Upgrade it first."),
             _ => new CommandException(message ?? other),
         };
     }

@@ -214,6 +214,8 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
         await output.FlushAsync(CancellationToken.None);
     }
 
+    public Task<ClientPage> ClientsAsync(string? filter, string? order, int limit) => client.ClientsAsync(filter, order, limit, stop);
+
     private async Task<T> AwaitStoreAsync<T>(Task<T> answer, string more = "")
     {
         await Task.WhenAny(answer, Task.Delay(ProgressNoteDelay, stop));

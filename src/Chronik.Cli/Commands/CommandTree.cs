@@ -69,7 +69,7 @@ internal static class CommandTree
             TopicCommands.Create(run, cluster, new BackupCommands(cluster, terminal)),
             ProduceCommand.Create(run), ConsumeCommand.Create(run), GroupCommands.Create(run),
             new GetCommand(run).Create(), ScheduleCommands.Create(run), new DeadLetterCommands(run).Create(),
-            new SchemaCommands(run).Create(), new ImportCommands(run, common).Create(),
+            new SchemaCommands(run).Create(), new ImportCommands(run, common).Create(), new ClientCommands(cluster, terminal).Create(),
             .. AccessCommands.Create(run), .. OperatorCommands.Create(run), CompletionCommand.Create(terminal, common.Use),
         ];
         foreach (Command command in others)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Clients;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
@@ -107,6 +108,9 @@ public sealed class GatewayMetrics : IDisposable
 
     /// <summary>Knows what clients use of their quotas; null until the node is ready.</summary>
     internal QuotaManager? Clients { get; set; }
+
+    /// <summary>What each client does, with or without a quota. It has no metrics, because clients choose their names.</summary>
+    internal ClientTable ClientTable { get; } = new(TimeProvider.System);
 
     internal long ConnectionOpened() => Interlocked.Increment(ref _connections);
 

@@ -176,7 +176,12 @@ internal sealed class FetchOperation(
 
     private FetchResponse Respond()
     {
-        foreach (FetchResult result in _results) services.Metrics.CountFetchResult(result.Data.ErrorCode);
+        foreach (FetchResult result in _results)
+        {
+            services.Metrics.CountFetchResult(result.Data.ErrorCode);
+            result.Partition?.Traffic.CountSent(result.Data.Records?.Length ?? 0);
+        }
+
         FetchSession? session = scope.Session;
         FetchResponse response = new() { SessionId = session?.Id ?? 0 };
         if (session is null)

@@ -99,6 +99,9 @@ internal sealed class KafkaConnection
     /// <summary>The client's library, as it calls itself; empty before the client has asked for the API versions.</summary>
     public (string Name, string Version) Software { get; set; } = ("", "");
 
+    /// <summary>True if the console acts for one of its users here.</summary>
+    public bool IsOfConsole => _context.Features.Get<InProcess>()?.Caller is not null;
+
     /// <summary>Whether secrets may be sent here: nothing on the way can read them.</summary>
     /// <remarks>Kafka's tools use the advertised address also on the broker's machine. Both ends then have the same address.</remarks>
     public bool IsPrivate => Tls is not null || Client.Principal == InProcess.Principal || IsFromThisMachine;

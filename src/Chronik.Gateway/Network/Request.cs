@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Akka.Event;
+using Chronik.Gateway.Clients;
 using Chronik.Gateway.FatalAnswers;
 using Chronik.Gateway.Memory;
 using Chronik.Model;
@@ -73,6 +74,9 @@ internal sealed class Request : IDeadLetterSuppression
     /// <summary>Empty when the client sent none.</summary>
     public string ClientId { get; private set; } = "";
 
+    /// <summary>True once the header was read. Until then, <see cref="ClientId"/> is unknown.</summary>
+    public bool IsDecoded { get; private set; }
+
     /// <summary>Valid only after the key was found in the API table.</summary>
     public ApiKey Api => (ApiKey)Key;
 
@@ -112,6 +116,7 @@ internal sealed class Request : IDeadLetterSuppression
     {
         KafkaReader reader = new(Frame.Memory[..Size], Connection.Services.Limits.MaxRequestElements);
         ClientId = RequestDecoder.ReadHeader(ref reader).ClientId ?? "";
+        IsDecoded = true;
         TRequest body = TRequest.Read(ref reader, Version);
 
         // Clients decide how long these requests wait. So their connections may be closed when answer memory is short.
@@ -235,12 +240,13 @@ internal sealed class Request : IDeadLetterSuppression
     public void LogFatal(FatalAnswer answer) =>
         Connection.Services.FatalAnswers.LogRateLimited(answer, Api, Version, ClientId, Connection.ClientHost);
 
-    /// <summary>Adds the answered request to the metrics.</summary>
-    public void RecordMetrics()
+    /// <summary>Adds the answered request to the metrics, and to its client's counts.</summary>
+    public void RecordMetrics(ConnectionUse use)
     {
         int bytes = 0;
         foreach (ResponsePart part in CollectionsMarshal.AsSpan(Parts)) bytes += part.Length;
         Connection.Services.Metrics.CountAnswer(Api, _receivedAt, bytes);
+        use.Count(this, bytes);
     }
 
     /// <summary>Calls <see cref="GatewayServices.Answered"/> once. Returns false when the response must not be sent.</summary>

@@ -205,6 +205,7 @@ internal sealed class ShareFetchOperation(
         ReadOnlyMemory<byte> records = batches.Cut(acquired);
         reader.Batches.DropUsedUp(acquired, offer.Wanted);
         request.Connection.Quota.ChargeFetch(request, records.Length);
+        reader.Partition.Traffic.CountSent(records.Length);
         _bytesLeft -= records.Length;
         ShareFetchResponse.PartitionData data = responseFor(reader.Partition.Id);
         data.Records = new MemoryRecords(records);

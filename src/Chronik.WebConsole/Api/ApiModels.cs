@@ -45,6 +45,7 @@ internal sealed record SessionAnswer(
 [JsonSerializable(typeof(SessionAnswer))]
 [JsonSerializable(typeof(IReadOnlyList<NodeRow>))]
 [JsonSerializable(typeof(FailureReport))]
+[JsonSerializable(typeof(ClientPage))]
 [JsonSerializable(typeof(TopicPage))]
 [JsonSerializable(typeof(TopicAnswer))]
 [JsonSerializable(typeof(TopicCreation))]

@@ -20,7 +20,7 @@ internal static class ApiV1
 
     public static IReadOnlyList<ApiRoute> Routes { get; } =
         [.. OfCluster(), .. AccessRoutes.Create(), .. OfTopics(), .. RecordRoutes.Create(), .. GroupRoutes.Create(),
-            KeysApi.Route(), .. QueuesApi.Routes(), .. LettersApi.Routes(), .. SchemasApi.Routes()];
+            KeysApi.Route(), .. QueuesApi.Routes(), .. LettersApi.Routes(), .. SchemasApi.Routes(), ClientsApi.Route()];
 
     public static ApiParameter Order(string orders) => new("order", "string", orders);
 
@@ -46,7 +46,7 @@ internal static class ApiV1
     private static ApiRoute[] OfTopics() =>
     [
         Get(KafkaClients, "topics", "The topics", ApiJson.Default.TopicPage, TopicsApi.ListAsync,
-            [.. Paging, Order("name (the default), partitions, records, size or traffic"), Internal]),
+            [.. Paging, Order("name (the default), partitions, records, size, traffic, bytes-in or bytes-out"), Internal]),
         Change(KafkaClients, "POST", "topics", "Create a topic", ApiJson.Default.TopicCreation, TopicChangesApi.CreateAsync),
         Get(KafkaClients, "topics/{topic}", "A topic, and the caller's permissions on it",
             ApiJson.Default.TopicAnswer, TopicsApi.DescribeAsync),

@@ -15,6 +15,7 @@ internal sealed class ConsoleApi
         Lags = new LagWatches(this, host.Ended);
         Failures = new FailureWatches(this);
         AllLogs = new(() => ClusterLogs.CollectAsync(host.Node, topics: null), TimeSpan.FromSeconds(1));
+        Traffic = new(() => ClusterTraffic.CollectAsync(host.Node), TimeSpan.FromSeconds(1));
     }
 
     public ConsoleHost Host { get; }
@@ -33,6 +34,8 @@ internal sealed class ConsoleApi
 
     /// <summary>The figures of all partitions, for lists that are sorted by them.</summary>
     public CachedValue<Dictionary<string, LogFigures?[]>> AllLogs { get; }
+
+    public CachedValue<ClusterTraffic> Traffic { get; }
 
     /// <summary>A Kafka client with the permissions of a user.</summary>
     public KafkaCluster Connect(Security.Client caller, TimeSpan timeout, CancellationToken stop) =>

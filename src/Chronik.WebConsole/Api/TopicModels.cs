@@ -21,6 +21,9 @@ internal sealed record TopicSummary(
 
     /// <summary>The offsets added each second since an earlier request; null for the first one, and if a leader did not answer.</summary>
     public double? RecordsPerSecond { get; init; }
+
+    /// <summary>Null if a leader did not answer or is too old, and without Describe on the cluster.</summary>
+    public TrafficRates? PerSecond { get; init; }
 }
 
 /// <param name="Total">How many topics there are on all pages.</param>

@@ -11,16 +11,20 @@ namespace Chronik.WebConsole;
 /// <summary>Lists and describes topics from this node's metadata. Leaders are asked only about the rows that are shown.</summary>
 internal static class TopicsApi
 {
+    private const int BusiestShown = 5;
+
     public static async Task<TopicPage> ListAsync(ApiCall call)
     {
         ListQuery query = call.List;
-        string order = call.Choice("order", otherwise: "name", "name", "partitions", "records", "size", "traffic");
-        if (order == "size") call.Require(AclOperation.Describe, AclResource.Cluster);
+        string order = call.Choice("order", otherwise: "name", "name", "partitions", "records", "size", "traffic", "bytes-in", "bytes-out");
+        if (order is "size" or "bytes-in" or "bytes-out") call.Require(AclOperation.Describe, AclResource.Cluster);
+        Task<ClusterTraffic?> traffic = TrafficAsync(call);
         bool withInternal = call.Flag("internal");
         TopicImage[] seen =
             [.. call.Metadata.Topics.Values.Where(topic => query.Matches(topic.Name) && call.Caller.SeesTopic(topic.Name))];
         TopicImage[] shown = [.. seen.Where(topic => withInternal || !TopicNames.IsInternal(topic.Name))];
-        Dictionary<string, LogFigures?[]>? logs = order is "name" or "partitions" ? null : await call.Api.AllLogs.GetAsync();
+        Dictionary<string, LogFigures?[]>? logs = order is "records" or "size" or "traffic" ? await call.Api.AllLogs.GetAsync() : null;
+        ClusterTraffic? ranking = order is "bytes-in" or "bytes-out" ? await traffic : null;
 
         // A topic without a leader has no figures. It comes first, so that it does not drop out of a short list.
         IReadOnlyList<TopicImage> page = query.PageOf(shown.OrderByDescending(topic => order switch
@@ -29,12 +33,15 @@ internal static class TopicsApi
             "records" => RecordsOf(logs!.GetValueOrDefault(topic.Name)) ?? double.MaxValue,
             "size" => logs!.GetValueOrDefault(topic.Name).Sum(log => log.Size) ?? double.MaxValue,
             "traffic" => call.Api.View.Traffic.RecordsPerSecond(topic.Id, logs!.GetValueOrDefault(topic.Name)) ?? double.MaxValue,
+            "bytes-in" => ranking!.Of(topic)?.BytesIn ?? double.MaxValue,
+            "bytes-out" => ranking!.Of(topic)?.BytesOut ?? double.MaxValue,
             _ => TopicNames.IsInternal(topic.Name) ? 0 : 1, // By name, with the internal topics last.
         }).ThenBy(topic => topic.Name, StringComparer.Ordinal));
         logs ??= await ClusterLogs.CollectAsync(call.Api.Node, [.. page.Select(topic => topic.Name)]);
         SeenFailures failures = await call.Api.Failures.RecentAsync(call.Caller);
+        ClusterTraffic? rates = await traffic;
         return new TopicPage(
-            shown.Length, query.Offset, [.. page.Select(one => Summarize(call, one, logs, failures))], seen.Length - shown.Length,
+            shown.Length, query.Offset, [.. page.Select(one => Summarize(call, one, logs, failures, rates))], seen.Length - shown.Length,
             MayCreate(call) ? DefaultsOf(call) : null);
     }
 
@@ -53,29 +60,52 @@ internal static class TopicsApi
         };
     }
 
-    public static async Task<TopicSummary> SummarizeAsync(ApiCall call, TopicImage topic) => Summarize(
-        call, topic, await ClusterLogs.CollectAsync(call.Api.Node, [topic.Name]), await call.Api.Failures.RecentAsync(call.Caller));
+    public static async Task<TopicSummary> SummarizeAsync(ApiCall call, TopicImage topic)
+    {
+        Task<ClusterTraffic?> traffic = TrafficAsync(call);
+        Dictionary<string, LogFigures?[]> logs = await ClusterLogs.CollectAsync(call.Api.Node, [topic.Name]);
+        return Summarize(call, topic, logs, await call.Api.Failures.RecentAsync(call.Caller), await traffic);
+    }
 
     public static Task<IReadOnlyList<SettingRow>> SettingsAsync(ApiCall call) =>
         TopicSettings.ReadAsync(call.Cluster, call.RequireTopic(AclOperation.DescribeConfigs).Name, explains: true);
 
-    public static Task<PartitionPage> AllPartitionsAsync(ApiCall call) => call.Api.View.PartitionsAsync(
-        call.List with { Order = call.Choice("order", otherwise: "name", "name", "state", "lag", "size") }, call.Flag("problems"),
-        call.Flag("internal"), call.Caller.SeesTopic);
+    public static Task<PartitionPage> AllPartitionsAsync(ApiCall call) => PartitionsAsync(
+        call, call.List with { Order = call.Choice("order", otherwise: "name", "name", "state", "lag", "size") }, call.Flag("internal"),
+        call.Caller.SeesTopic);
 
-    /// <summary>Without Describe on the cluster, sizes are -1, and followers are left out.</summary>
+    /// <summary>Without Describe on the cluster, sizes are -1, and followers and rates are left out.</summary>
     public static async Task<PartitionPage> PartitionsAsync(ApiCall call)
     {
         string topic = call.RequireTopic(AclOperation.Describe).Name;
-        PartitionPage page =
-            await call.Api.View.PartitionsAsync(call.List, call.Flag("problems"), withInternal: true, name => name == topic);
+        PartitionPage page = await PartitionsAsync(call, call.List, withInternal: true, name => name == topic);
         return SeesSizes(call) ? page : page with
         {
             Rows = [.. page.Rows.Select(row => row with { Led = row.Led is { } led ? led with { Size = -1, Followers = [] } : null })],
         };
     }
 
-    private static TopicSummary Summarize(ApiCall call, TopicImage topic, Dictionary<string, LogFigures?[]> logs, SeenFailures failures)
+    private static async Task<PartitionPage> PartitionsAsync(ApiCall call, ListQuery query, bool withInternal, Func<string, bool> ofTopic)
+    {
+        Task<ClusterTraffic?> asked = TrafficAsync(call);
+        PartitionPage page = await call.Api.View.PartitionsAsync(query, call.Flag("problems"), withInternal, ofTopic);
+        if (await asked is not { } traffic) return page;
+        MetadataImage image = call.Metadata;
+        return page with { Rows = [.. page.Rows.Select(WithRates)], Busiest = [.. traffic.Busiest(image, IsListed).Take(BusiestShown)] };
+
+        PartitionRow WithRates(PartitionRow row) => image.Topics.TryGetValue(row.Topic, out TopicImage? topic)
+            ? row with { PerSecond = traffic.Of(topic, row.Partition), IsHot = traffic.IsHot(topic, row.Partition) }
+            : row;
+
+        bool IsListed(string topic, int partition) =>
+            (withInternal || !TopicNames.IsInternal(topic)) && query.Matches($"{topic}-{partition}") && ofTopic(topic);
+    }
+
+    /// <summary>Null for a caller who may not see sizes. Start it early, so that a silent node delays an answer only once.</summary>
+    private static async Task<ClusterTraffic?> TrafficAsync(ApiCall call) => SeesSizes(call) ? await call.Api.Traffic.GetAsync() : null;
+
+    private static TopicSummary Summarize(
+        ApiCall call, TopicImage topic, Dictionary<string, LogFigures?[]> logs, SeenFailures failures, ClusterTraffic? traffic)
     {
         LogFigures?[]? own = logs.GetValueOrDefault(topic.Name);
         (PartitionProblem trouble, int troubled, bool isStarting) = call.Api.View.States.TroubleOf(call.Metadata, topic);
@@ -88,6 +118,7 @@ internal static class TopicsApi
             IsSchedule = QueueSettings.ScheduleTargetOf(topic) is not null,
             Failures = failures.OfTopic(topic.Name),
             RecordsPerSecond = call.Api.View.Traffic.RecordsPerSecond(topic.Id, own),
+            PerSecond = traffic?.Of(topic),
         };
     }
 

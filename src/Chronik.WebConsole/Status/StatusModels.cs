@@ -13,6 +13,8 @@ internal sealed record NodeRequest
     public const string Heard = "heard";
     public const string Logs = "logs";
     public const string Blocked = "blocked";
+    public const string Clients = "clients";
+    public const string Rates = "rates";
     public const string Tunnel = "relay";
 
     /// <summary>The subject: one of the constants.</summary>
@@ -21,13 +23,13 @@ internal sealed record NodeRequest
     /// <summary>The partitions to describe; null for the first ones in an order.</summary>
     public IReadOnlyList<PartitionKey>? Keys { get; init; }
 
-    /// <summary>The order of partitions: lag or size.</summary>
+    /// <summary>The order of partitions, lag or size, or that of clients.</summary>
     public string? Order { get; init; }
 
     /// <summary>A part of the name; empty for all.</summary>
     public string Filter { get; init; } = "";
 
-    /// <summary>The most partitions or groups to return.</summary>
+    /// <summary>The most partitions, groups or clients to return.</summary>
     public int Most { get; init; }
 
     /// <summary>How many of the newest samples to return; null for all.</summary>
@@ -66,7 +68,7 @@ internal sealed record NodeAnswer
     /// <summary>A list ends at about this size, because nodes refuse answers of more than 1 MiB.</summary>
     public const int BytesMax = 600_000;
 
-    /// <summary>The most partitions or groups of one answer.</summary>
+    /// <summary>The most partitions, groups or clients of one answer.</summary>
     public const int RowsMax = 500;
 
     public NodeReport? Self { get; init; }
@@ -81,6 +83,10 @@ internal sealed record NodeAnswer
     public LogList? Logs { get; init; }
 
     public BlockedList? Blocked { get; init; }
+
+    public ClientList? Clients { get; init; }
+
+    public RateList? Rates { get; init; }
 
     /// <summary>The next bytes of a tunnelled connection.</summary>
     public byte[]? Relayed { get; init; }
@@ -163,7 +169,11 @@ internal sealed record FollowerReport(int Node, long Lag);
 /// <param name="Offset">How many were skipped.</param>
 /// <param name="Rows">The partitions of this page.</param>
 /// <param name="Hidden">How many partitions of internal topics were left out.</param>
-internal sealed record PartitionPage(int Total, int Offset, IReadOnlyList<PartitionRow> Rows, int Hidden);
+internal sealed record PartitionPage(int Total, int Offset, IReadOnlyList<PartitionRow> Rows, int Hidden)
+{
+    /// <summary>The partitions of all pages with the most bytes in and out; null without Describe on the cluster.</summary>
+    public IReadOnlyList<BusyPartition>? Busiest { get; init; }
+}
 
 internal sealed record PartitionRow
 {
@@ -190,6 +200,12 @@ internal sealed record PartitionRow
 
     /// <summary>The leader's report; null if the leader did not answer.</summary>
     public LedReport? Led { get; init; }
+
+    /// <summary>Null if the leader did not answer or is too old, and without Describe on the cluster.</summary>
+    public TrafficRates? PerSecond { get; init; }
+
+    /// <summary>True if the partition gets far more bytes than the others of its topic.</summary>
+    public bool IsHot { get; init; }
 }
 
 /// <summary>The JSON between the console and nodes, and between nodes.</summary>

@@ -4,6 +4,7 @@ import { html } from './html.js';
 import { render } from './render.js';
 import { go, link, useAddress } from './address.js';
 import { firstAnswers, useLostNode, usePolled } from './api.js';
+import { Clients } from './clients.js';
 import { plural, showsUtc, switchZone } from './format.js';
 import { Group } from './group.js';
 import { Groups } from './groups.js';
@@ -24,6 +25,7 @@ const pages = [
   { part: 'topics', title: 'Topics', key: 't', view: Topics, one: Topic },
   { part: 'groups', title: 'Groups', key: 'g', view: Groups, one: Group },
   { part: 'schemas', title: 'Schemas', key: 's', view: Subjects, one: Subject },
+  { part: 'clients', title: 'Clients', key: 'c', view: Clients, isForOperators: true },
   { part: 'nodes', title: 'Nodes', key: 'n', view: Nodes, isForOperators: true },
   { part: 'partitions', title: 'Partitions', key: 'p', view: Partitions, isForOperators: true },
   { part: 'rights', title: 'ACLs', key: 'r', view: Rights, isForOperators: true },

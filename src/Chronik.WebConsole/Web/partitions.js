@@ -2,7 +2,7 @@
 import { html } from './html.js';
 import { link } from './address.js';
 import { topicPath, usePolled } from './api.js';
-import { bytes, plural } from './format.js';
+import { bytes, bytesPerSecond, perSecond, plural } from './format.js';
 import { Badge, Figure, Filter, Heading, Loaded, Pager, Soft, Switch, Table } from './parts.js';
 
 const troubles = {
@@ -25,14 +25,36 @@ const replicas = row => row.replicas.map((id, i) =>
 const figures = row => row.led?.size >= 0 ? row.led : null;
 const lagOf = row => figures(row) && Math.max(0, ...row.led.followers.map(follower => follower.lag));
 
+export const rateHints = {
+  recordsIn: 'The records written each second, over the last 5 to 10 s',
+  bytesIn: 'The bytes written each second, over the last 5 to 10 s',
+  bytesOut: 'The bytes that consumers read each second, over the last 5 to 10 s',
+};
+
+const rateColumn = (title, figure, form) =>
+  ({ title, kind: 'n', hint: rateHints[figure], cell: row => html`<${Figure} value=${row.perSecond?.[figure]} form=${form} />` });
+
+const hot = row => row.isHot && html` <${Badge} kind="warn" title="Gets far more bytes than the other partitions of its topic">hot<//>`;
+
 function PartitionTable({ page, topic, order, nothing }) {
   const records = row => link(['topics', row.topic], { partition: row.partition });
+  const nameOf = row => topic ? `Partition ${row.partition}` : `${row.topic}-${row.partition}`;
+  const hasRates = !!page.busiest;
   return html`
+    ${page.total > page.rows.length && page.busiest?.length > 0 && html`
+      <p class="brief">
+        <span>Busiest:</span>
+        ${page.busiest.map(row => html`
+          <span>
+            <a class="within" href=${records(row)}>${nameOf(row)}</a>
+            ${` ${bytesPerSecond(row.perSecond.bytesIn + row.perSecond.bytesOut)}`}${hot(row)}
+          </span>`)}
+      </p>`}
     <${Table} name="Partitions" rows=${page.rows} keyOf=${row => `${row.topic}-${row.partition}`} order=${order}
       nothing=${nothing} columns=${[
       {
         title: 'Partition', kind: 'name', order: 'name',
-        cell: row => html`<a href=${records(row)}>${topic ? `Partition ${row.partition}` : `${row.topic}-${row.partition}`}</a>`,
+        cell: row => html`<a href=${records(row)}>${nameOf(row)}</a>${hot(row)}`,
       },
       {
         title: 'State', kind: 'plain', order: 'state',
@@ -46,6 +68,9 @@ function PartitionTable({ page, topic, order, nothing }) {
       },
       { title: 'Start', kind: 'n', hint: 'The first offset', cell: row => html`<${Figure} value=${row.led?.start} />` },
       { title: 'End', kind: 'n', hint: 'The offset of the next record', cell: row => html`<${Figure} value=${row.led?.end} />` },
+      hasRates && rateColumn('Traffic', 'recordsIn', perSecond),
+      hasRates && rateColumn('In', 'bytesIn', bytesPerSecond),
+      hasRates && rateColumn('Out', 'bytesOut', bytesPerSecond),
       { title: 'Size', kind: 'n', order: 'size', cell: row => html`<${Figure} value=${figures(row)?.size} form=${bytes} />` },
     ]} />
     <${Pager} page=${page} />`;

@@ -4,7 +4,7 @@ import { html } from './html.js';
 import { link, setParams } from './address.js';
 import { topicPath, usePolled } from './api.js';
 import { ChangeDialog, Field, Opener } from './change.js';
-import { bytes, known, number, plural } from './format.js';
+import { bytes, bytesPerSecond, known, number, plural } from './format.js';
 import { GroupTable } from './groups.js';
 import { Keys } from './keys.js';
 import { DeadLetters } from './letters.js';
@@ -14,7 +14,7 @@ import { Waiting } from './queues.js';
 import { Records } from './records.js';
 import { SendDialog } from './send.js';
 import { Settings } from './settings.js';
-import { recordsHint, TopicState, trafficHint, withoutTraffic } from './topics.js';
+import { recordRate, recordsHint, TopicState, trafficHint, withoutTraffic } from './topics.js';
 
 function AddPartitions({ topic }) {
   const requestOf = ({ count }) => ({ method: 'POST', path: topicPath(topic.name) + '/partitions', body: { count: +count } });
@@ -85,8 +85,10 @@ export function Topic({ session, parts: [, name, tab = ''], params }) {
         <span>${plural(topic.partitions, 'partition')}</span>
         <span>${plural(topic.replicas, 'replica')}</span>
         <span title=${trafficHint}>
-          ${known(topic.recordsPerSecond) ? `${number(topic.recordsPerSecond)} records/s` : `traffic: ${withoutTraffic(topic)}`}
+          ${known(recordRate(topic)) ? `${number(recordRate(topic))} records/s` : `traffic: ${withoutTraffic(topic)}`}
         </span>
+        ${topic.perSecond && html`
+          <span>${bytesPerSecond(topic.perSecond.bytesIn)} in</span><span>${bytesPerSecond(topic.perSecond.bytesOut)} out</span>`}
       </p>
       <nav class="tabs" aria-label="Topic">${tabs()}</nav>
       ${content()}

@@ -5,9 +5,9 @@ import { go, link } from './address.js';
 import { refresh, usePolled } from './api.js';
 import { ChangeDialog, Field, Opener } from './change.js';
 import { TopicFailures } from './failures.js';
-import { bytes, count, known, perSecond } from './format.js';
+import { bytes, bytesPerSecond, count, known, perSecond } from './format.js';
 import { MoreSettings, withMoreSettings } from './moreSettings.js';
-import { Trouble } from './partitions.js';
+import { rateHints, Trouble } from './partitions.js';
 import { Badge, Figure, Filter, Heading, Loaded, Pager, say, Soft, Switch, Table } from './parts.js';
 
 /** A number of the broker as the form takes it: in the largest unit that divides it. */
@@ -70,12 +70,19 @@ export const TopicState = ({ topic }) => html`
       before=${topic.troubled && topic.partitions > 1 ? `${count(topic.troubled)} ` : ''} />`}
   ${topic.failures && html` <${TopicFailures} topic=${topic.name} marks=${topic.failures} />`}`;
 
-export const trafficHint = 'The records written each second, over the last 5 to 10 s';
+export const trafficHint = rateHints.recordsIn;
 
 /** A rate needs two looks at a topic, and the answers of all its leaders. */
 export const withoutTraffic = topic => known(topic.records) ? 'measuring' : 'unknown';
 
-const traffic = topic => known(topic.recordsPerSecond) ? perSecond(topic.recordsPerSecond) : html`<${Soft}>${withoutTraffic(topic)}<//>`;
+export const recordRate = topic => topic.recordsPerSecond ?? topic.perSecond?.recordsIn;
+
+const traffic = topic => known(recordRate(topic)) ? perSecond(recordRate(topic)) : html`<${Soft}>${withoutTraffic(topic)}<//>`;
+
+const byteColumn = (title, order, figure) => ({
+  title, order, kind: 'n changing', hint: rateHints[figure],
+  cell: topic => html`<${Figure} value=${topic.perSecond?.[figure]} form=${bytesPerSecond} />`,
+});
 
 export const recordsHint = 'The offsets from the start to the end. Compaction and transactions leave fewer records than that.';
 
@@ -94,6 +101,8 @@ export function TopicTable({ page, order, isShort, hasSizes, nothing = 'There is
       !isShort && { title: 'Replicas', kind: 'n', cell: topic => topic.replicas },
       { title: 'Records', kind: 'n', order: 'records', hint: recordsHint, cell: topic => html`<${Figure} value=${topic.records} />` },
       { title: 'Traffic', kind: 'n changing', order: 'traffic', hint: trafficHint, cell: traffic },
+      hasSizes && !isShort && byteColumn('In', 'bytes-in', 'bytesIn'),
+      hasSizes && !isShort && byteColumn('Out', 'bytes-out', 'bytesOut'),
       hasSizes && { title: 'Size', kind: 'n', order: 'size', cell: topic => html`<${Figure} value=${topic.bytes} form=${bytes} />` },
     ]} />`;
 }

@@ -65,7 +65,10 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers, IWatchedActor
         };
         _effects = new ReplicaEffects(node, spec, Context, this);
         _replica = new Replica(options, node.Replicas, _effects);
-        _effects.Partition = new Partition(spec.Name, spec.Group, _self, _replica.View, _replica.Lease, _replica.Statistics);
+        _effects.Partition = new Partition(spec.Name, spec.Group, _self, _replica.View, _replica.Lease, _replica.Statistics)
+        {
+            Traffic = _replica.Traffic,
+        };
         _replica.View.Log.FailedReads.Report = _effects.Partition.ReportDamage;
         spec.Started(_effects.Partition);
     }
