@@ -31,7 +31,7 @@ public sealed class EveryCommandTests : IDisposable
         acl delete anna; user delete anna
         quota set --user anna producer_byte_rate=1MB; quota list; quota delete --user anna
         token create; token list; token renew --password-file ~/hmac; token expire --password-file ~/hmac
-        client-metrics set all --metrics *; client-metrics list; client-metrics delete all
+        client-metrics set all --metrics *; client-metrics list; client-metrics delete all; client list
         partition move t 0 1; partition moves; partition cancel; partition elect
         transaction list --profile source; transaction describe till --profile source; transaction abort till --profile source
         cluster status; cluster config; cluster level; cluster quorum; cluster balance --no-wait; topic replicas t 1

@@ -20,6 +20,7 @@ public sealed class NodeAnswerTests
     [InlineData("status", 500, "", "answers with status 500, and names no cause")]
     [InlineData("drain 2", 502, "Bad Gateway", "answers with status 502: Bad Gateway")]
     [InlineData("demote 2", 404, """{"ok":false,"message":"There are /cluster/status and others."}""", "runs an older version")]
+    [InlineData("status", 404, """{"ok":false,"message":"/api/v1/openapi.json lists all routes"}""", "runs an older version")]
     [InlineData("verify", 200, "<html>", "is not a node of this version")]
     public async Task A_failure_is_shown_with_its_cause(string command, int status, string body, string said)
     {

@@ -23,6 +23,7 @@ public sealed partial class FreshScrapeTests
         string text = await ScrapeAsync();
         List<string> documented = Row().Matches(MetricsTests.Read(MetricsTests.Page)).Select(row => row.Groups[1].Value)
             .Except(PartitionSeries.All.Concat(GroupSeries.All).Concat(RiskSeries.All).Select(metric => metric.Name)).Except(OfStandbys)
+            .Except(TopicSeries.All.Select(metric => metric.Name))
             .Where(name => !OfSecurity.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal))).ToList();
         Assert.True(documented.Count > 60);
         IEnumerable<string> missing = documented.Where(name => !text.Contains($"\n{name}{{", StringComparison.Ordinal));

@@ -228,7 +228,8 @@ public sealed class MetricsTests
 
             The number of series does not grow with the number of partitions. Only `chronik_raft_isr_size` and `chronik_raft_follower_lag`
             have series per partition, for the {PartitionSeries.PartitionsMax} partitions that this node leads and that need attention most:
-            those with replicas out of sync, then those with the largest lag. The series [per group](#per-group) have a limit, too.
+            those with replicas out of sync, then those with the largest lag. The series [per topic](#per-topic) and
+            [per group](#per-group) have a limit, too.
 
 
             """);
@@ -246,6 +247,17 @@ public sealed class MetricsTests
 
         page.Append(CultureInfo.InvariantCulture, $"## Per partition\n\n{Head}");
         page.AppendJoin("", PartitionSeries.All.Select(Row));
+        page.Append(CultureInfo.InvariantCulture, $"\n## Per topic\n\n{Head}").AppendJoin("", TopicSeries.All.Select(Row));
+        page.Append(CultureInfo.InvariantCulture, $"""
+
+            Sum the nodes: `sum by (topic) (rate(chronik_topic_received_bytes_total[5m]))`. These metrics are only at `/metrics`.
+
+            - **A node exports at most {TopicSeries.TopicsMax} topics:** the counters of those with the most recent traffic, and the sizes
+              of the largest. A counter goes on counting while its topic is left out.
+            - **With ACLs**, the caller needs Describe on the topic.
+            - **Clients have series only if they have a quota.** The [list of clients](console.md#clients) needs none.
+
+            """);
         page.Append(CultureInfo.InvariantCulture, $"\n## Topics at risk\n\nOnly the controller exports these.\n\n{Head}");
         page.AppendJoin("", RiskSeries.All.Select(Row));
         page.Append(CultureInfo.InvariantCulture, $"\n## Per group\n\n{Head}").AppendJoin("", GroupSeries.All.Select(Row));
@@ -269,7 +281,7 @@ public sealed class MetricsTests
             """).ToString();
     }
 
-    private static string Row(GaugeFamily metric) => Row(metric.Name, "gauge", metric.Labels, metric.Unit, metric.Help);
+    private static string Row(GaugeFamily metric) => Row(metric.Name, metric.Type, metric.Labels, metric.Unit, metric.Help);
 
     private static string Row(string name, string kind, IReadOnlyList<string> labels, string unit, string help) =>
         $"| `{name}` | {kind} | {string.Join(", ", labels.Select(label => $"`{label}`"))} | {unit} | {help} |\n";

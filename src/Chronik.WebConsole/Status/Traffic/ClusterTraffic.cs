@@ -15,7 +15,8 @@ internal sealed class ClusterTraffic
 
     private readonly Dictionary<PartitionKey, TrafficRates> _partitions = [];
     private readonly Dictionary<Guid, TrafficRates> _topics = [];
-    private readonly HashSet<NodeId> _incomplete = []; // Nodes that have not named all their busy partitions.
+    private readonly HashSet<NodeId> _silent = [];
+    private readonly HashSet<NodeId> _cut = []; // Nodes that have not named all their busy partitions.
     private readonly Func<TopicId, int, NodeId?> _leaderOf;
 
     public ClusterTraffic(IEnumerable<NodeReply> replies, Func<TopicId, int, NodeId?> leaderOf)
@@ -23,7 +24,8 @@ internal sealed class ClusterTraffic
         _leaderOf = leaderOf;
         foreach ((NodeId node, NodeAnswer? answer, _) in replies)
         {
-            if (answer?.Rates is not { IsCut: false }) _incomplete.Add(node);
+            if (answer?.Rates is null) _silent.Add(node);
+            else if (answer.Rates.IsCut) _cut.Add(node);
             foreach ((Guid topic, int partition, TrafficRates rates) in answer?.Rates?.Partitions ?? [])
             {
                 PartitionKey key = new(topic, partition);
@@ -40,15 +42,18 @@ internal sealed class ClusterTraffic
     /// <summary>Null if the rates of one of its partitions are unknown.</summary>
     public TrafficRates? Of(TopicImage topic)
     {
-        bool isKnown = _incomplete.Count == 0 || Enumerable.Range(0, topic.Partitions.Length).All(one => Of(topic, one) is not null);
+        bool isComplete = _silent.Count == 0 && _cut.Count == 0;
+        bool isKnown = isComplete || Enumerable.Range(0, topic.Partitions.Length).All(one => Of(topic, one) is not null);
         return isKnown ? _topics.GetValueOrDefault(topic.Id.Value, TrafficRates.Idle) : null;
     }
 
-    /// <summary>Null if no node has named the partition, and its leader may have left it out.</summary>
+    /// <summary>Null if the partition's leader has not answered, or may have left it out.</summary>
     public TrafficRates? Of(TopicImage topic, int partition)
     {
+        NodeId? leader = _leaderOf(topic.Id, partition);
+        if (leader is not null && _silent.Contains(leader.Value)) return null;
         if (_partitions.TryGetValue(new PartitionKey(topic.Id.Value, partition), out TrafficRates? rates)) return rates;
-        return _leaderOf(topic.Id, partition) is { } leader && _incomplete.Contains(leader) ? null : TrafficRates.Idle;
+        return leader is not null && _cut.Contains(leader.Value) ? null : TrafficRates.Idle;
     }
 
     public bool IsHot(TopicImage topic, int partition)
