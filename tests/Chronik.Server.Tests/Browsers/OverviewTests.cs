@@ -55,7 +55,7 @@ public sealed class OverviewTests(ConsoleBroker broker, Browser browser)
         await tab.Field("Keep at most").FillAsync("1GB");
         await tab.ReviewAsync("retention.ms=259200000 -c retention.bytes=1000000000");
         await tab.ClickAsync("Create");
-        await tab.ShowsAsync("traffic: ");
+        await tab.ShowsAsync("0 records/s", "0 B/s in");
         Assert.Equal("0", (await broker.Api.GetAsync("cluster")).Text("partitions.leaderless"));
 
         await Eventually.TrueAsync(async () =>
