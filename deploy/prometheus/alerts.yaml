@@ -286,6 +286,23 @@ groups:
           summary: 'The group {{ $labels.group }} has not moved in {{ $labels.topic }} for {{ $value | humanizeDuration }}'
           runbook: docs/troubleshooting.md#a-group-is-stuck
 
+      # The series is 0 during a deployment, however many rebalances that takes.
+      - alert: ChronikGroupRebalancing
+        expr: max by (job, group) (max_over_time(chronik_group_rebalance_repeats[1m])) > 0
+        for: 3m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The group {{ $labels.group }} rebalances again and again; chronik group describe names the client'
+          runbook: docs/troubleshooting.md#a-group-rebalances-again-and-again
+
+      - alert: ChronikTransactionStaysOpen
+        expr: max by (job) (chronik_transactions_oldest_age_seconds) > 300
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'A transaction has been open for {{ $value | humanizeDuration }}; chronik transaction list names it'
+          runbook: docs/troubleshooting.md#a-transaction-stays-open
+
       # It rests on the time of the last drop. An increase of the count would miss a group whose series begins above 0.
       - alert: ChronikGroupDropsRecords
         expr: time() - max by (job, group, topic) (max_over_time(chronik_group_last_drop_timestamp_seconds[1h])) < 3600

@@ -158,6 +158,7 @@ public sealed class GroupCoordinator : Coordinator
     public void Abandon()
     {
         foreach (Group group in _table.Groups.Values) group.Membership.Unload();
+        _table.Histories.Clear();
         _table.Memory.EndCounting();
     }
 

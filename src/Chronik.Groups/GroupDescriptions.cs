@@ -37,6 +37,7 @@ internal sealed class GroupDescriptions(GroupTable table)
         {
             bool isKnown = table.TryFind(groupId, out ClassicMembership? group);
             response.Groups.Add(isKnown ? Describe(group!) : DescribeUnknown(groupId, call.Version));
+            if (request.IncludeRebalances) table.Histories.Describe(response.Groups[^1]);
         }
 
         table.Reply(call.Token, response);

@@ -46,9 +46,13 @@ public sealed class GroupEffects : CoordinatorEffects
 
     public List<ExpressionCheck> Checks { get; } = [];
 
+    /// <summary>For the log.</summary>
+    internal List<(string GroupId, RebalanceEvent Change)> Rebalances { get; } = [];
+
     public override void Clear()
     {
         base.Clear();
+        Rebalances.Clear();
         Orders.Clear();
         Searches.Clear();
         Checks.Clear();

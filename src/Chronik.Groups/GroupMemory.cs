@@ -15,7 +15,10 @@ public sealed class GroupMemory(long maxBytes = 128L << 20)
 {
     public const string Key = "chronik.groups.max-member-memory";
 
+    private const int RebalancesShare = 16;
+
     private long _bytes;
+    private long _rebalanceBytes;
 
     /// <summary>For all groups together.</summary>
     public long MaxBytes => maxBytes;
@@ -24,6 +27,13 @@ public sealed class GroupMemory(long maxBytes = 128L << 20)
 
     /// <summary>Used by all groups now.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
+
+    /// <summary>Used for the groups' last rebalances. They give way to members, so no member is refused because of them.</summary>
+    internal long RebalanceBytes => Interlocked.Read(ref _rebalanceBytes);
+
+    internal bool HasTooManyRebalances => RebalanceBytes > Math.Min(maxBytes / RebalancesShare, maxBytes - Bytes);
+
+    internal void AddRebalances(long bytes) => Interlocked.Add(ref _rebalanceBytes, bytes);
 
     internal void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
 

@@ -16,6 +16,7 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
 
     private readonly Dictionary<string, Group> _groups = [];
     private ShareLeaderRequests? _shares;
+    private RebalanceHistories? _histories;
 
     public override GroupEffects Effects { get; } = new();
 
@@ -43,6 +44,8 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
 
     /// <summary>Requests to the leaders of partitions that share groups read.</summary>
     public ShareLeaderRequests ShareRequests => _shares ??= new ShareLeaderRequests(this);
+
+    public RebalanceHistories Histories => _histories ??= new RebalanceHistories(this);
 
     /// <summary>When the log had been read. Older commits may come from an earlier coordinator.</summary>
     public long LoadedAt { get; set; }
@@ -104,6 +107,7 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     public void Remove(Group group)
     {
         group.Offsets.Clear();
+        Histories.Remove(group.Id);
         if (_groups.Remove(group.Id)) Memory.Add(-BytesOf(group));
     }
 

@@ -41,7 +41,27 @@ internal static class GroupSeries
         "chronik_group_lags_omitted", "pairs", ["reason"],
         "Pairs of a group and a topic without series, by reason: limit (too many), acl (the caller may not describe both).");
 
-    public static IReadOnlyList<GaugeFamily> All { get; } = [Records, Age, Stalled, Dropped, LastDrop, Omitted];
+    private static readonly GaugeFamily Rebalances = new(
+        "chronik_group_recent_rebalances", "rebalances", ["group"],
+        "Joins, departures and other changes that made the group rebalance in the last 6 minutes, up to 256. No series without any.");
+
+    private static readonly GaugeFamily Repeats = new(
+        "chronik_group_rebalance_repeats", "rebalances", ["group"],
+        "How often in a row one client has come back or asked for a rebalance. 0 unless the group rebalances again and again.");
+
+    public static IReadOnlyList<GaugeFamily> All { get; } = [Records, Age, Stalled, Dropped, LastDrop, Omitted, Rebalances, Repeats];
+
+    /// <param name="groups">The worst group comes first.</param>
+    /// <param name="sees">Whether the caller may see a group.</param>
+    public static void WriteRebalances(
+        IBufferWriter<byte> target, IEnumerable<GroupRebalances> groups, Func<AclResourceType, string, bool> sees)
+    {
+        GroupRebalances[] shown = [.. groups.Where(one => sees(AclResourceType.Group, one.Group)).Take(PairsMax)];
+        Rebalances.Write(target, shown.Select(one => (LabelsOf(one), (long?)one.Recent)));
+        Repeats.Write(target, shown.Select(one => (LabelsOf(one), (long?)one.Repeats)));
+
+        static string LabelsOf(GroupRebalances one) => $"group=\"{LabelOf(one.Group)}\"";
+    }
 
     /// <param name="lags">The worst lag comes first.</param>
     /// <param name="sees">Whether the caller may see a group or a topic.</param>

@@ -82,6 +82,9 @@ internal sealed class NodeMetrics : IDisposable
             () => (long)node.ClockOffset.TotalSeconds);
         Gauge("chronik.key.indexes.blocked", "{partition}", "Key indexes that do not follow their log, mostly for lack of memory.",
             () => node.KeyMemory.Blocked);
+        Gauge("chronik.transactions.oldest.age", "s",
+            "Age of the oldest open transaction that this node coordinates, as of the scrape before; 0 if none is open.",
+            new OldestTransaction(node, TimeProvider.System).AgeSeconds);
         Gauge("chronik.buffers.lent", "By", "Bytes of pooled buffers in use.", () => buffers.LentBytes);
         Gauge("chronik.buffers.kept", "By", "Bytes of pooled buffers kept for reuse.", () => buffers.KeptBytes);
         _meter.CreateObservableGauge(
@@ -94,7 +97,7 @@ internal sealed class NodeMetrics : IDisposable
             new("share-batches", () => gateway.ShareDispatchers.Memory.Used, () => gateway.ShareDispatchers.Memory.Limit),
             new("wal-queue", () => storage.Wal.QueueBytes, () => options.Storage.WalQueueBytes),
             new("schemas", () => node.Schemas.IsValueCreated ? node.Schemas.Value.Bytes : 0, () => options.Broker.SchemaMemory),
-            new("groups", () => options.Groups.Memory.Bytes, () => options.Groups.Memory.MaxBytes),
+            new("groups", () => options.Groups.Memory.Bytes + options.Groups.Memory.RebalanceBytes, () => options.Groups.Memory.MaxBytes),
             new("schedules", () => node.ScheduleMemory.Used, () => node.ScheduleMemory.Limit),
             new("key-index", () => node.KeyMemory.Used, () => node.KeyMemory.Limit),
             new("producers", () => node.ProducerMemory.Used, () => node.ProducerMemory.Limit),
@@ -129,6 +132,7 @@ internal sealed class NodeMetrics : IDisposable
         _partitions.Write(series, (most, shown) => _node.FindLed(most, PartitionOrder.Trouble, shown: shown));
         TopicSeries.Write(series, _traffic.Totals(), HttpCaller.Of(context).Sees);
         GroupSeries.Write(series, _groups.Latest(), HttpCaller.Of(context).Sees);
+        GroupSeries.WriteRebalances(series, _groups.LatestRebalances(), HttpCaller.Of(context).Sees);
         if (_node.Controller == _node.Id) RiskSeries.Write(series, new TopicRisks(_node.Metadata, _node.Settings).All());
 
         if (await _meters.ReadAsync().ConfigureAwait(false) is { } measured) series.Write(measured);

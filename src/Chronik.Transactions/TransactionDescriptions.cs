@@ -62,8 +62,13 @@ internal sealed class TransactionDescriptions(TransactionTable table)
             if (request.ProducerIdFilters.Count > 0 && !request.ProducerIdFilters.Contains(image.ProducerId)) continue;
             if (request.DurationFilter >= 0 && table.Now - image.StartedAtMs <= request.DurationFilter) continue;
             if (pattern?.IsMatch(transaction.Id) == false) continue;
-            response.TransactionStates.Add(
-                new() { TransactionalId = transaction.Id, ProducerId = image.ProducerId, TransactionState = state });
+            response.TransactionStates.Add(new()
+            {
+                TransactionalId = transaction.Id,
+                ProducerId = image.ProducerId,
+                TransactionState = state,
+                StartTimeMs = request.IncludeStartTimes ? image.StartedAtMs : -1,
+            });
         }
 
         return response;

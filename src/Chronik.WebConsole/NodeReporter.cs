@@ -23,6 +23,8 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
     {
         NodeRequest request = json.Deserialize(StatusJson.Default.NodeRequest) ?? throw new JsonException("there is no request");
         if (request.About == UnreadRecords.RequestSubject) return await UnreadRecords.AnswerAsync(_node, json).ConfigureAwait(false);
+        if (request.About == HoldReports.RequestSubject)
+            return await HoldReports.AnswerAsync(_node, host.GatewayMetrics.Notes, json).ConfigureAwait(false);
         int most = Math.Clamp(request.Most, 0, NodeAnswer.RowsMax);
         NodeAnswer answer = request.About switch
         {

@@ -8,7 +8,11 @@ namespace Chronik.Admin;
 
 /// <param name="Kind">classic, consumer, share or streams.</param>
 internal sealed record GroupDetails(
-    string Group, string Kind, string State, IReadOnlyList<LagRow> Partitions, IReadOnlyList<MemberRow> Members);
+    string Group, string Kind, string State, IReadOnlyList<LagRow> Partitions, IReadOnlyList<MemberRow> Members)
+{
+    /// <summary>The newest comes first. See <see cref="RebalanceRow.AddToAsync"/>.</summary>
+    public IReadOnlyList<RebalanceRow> Rebalances { get; init; } = [];
+}
 
 /// <param name="Committed">The group's committed offset; null if there is none.</param>
 /// <param name="End">The end of the partition; null if no leader answers.</param>
@@ -126,6 +130,6 @@ internal static class GroupDescription
         return GroupProgress.Of(await cluster.AskCoordinatorAsync(group, request, version, answer => answer.Groups[0].ErrorCode));
     }
 
-    private static bool Serves(ApiVersionsResponse served, ApiKey key, short version) =>
+    public static bool Serves(ApiVersionsResponse served, ApiKey key, short version) =>
         served.ApiKeys.Exists(api => api.ApiKey == (short)key && api.MinVersion <= version && version <= api.MaxVersion);
 }

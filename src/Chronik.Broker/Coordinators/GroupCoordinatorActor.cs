@@ -34,6 +34,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private readonly TopicSource _topics;
     private readonly ShareRequestSender _sendShareRequest;
     private readonly GroupCoordinator _core;
+    private readonly RebalanceLog _rebalanceLog;
     private MetadataImage _metadata = MetadataImage.Empty;
     private bool _hasCurrentMetadata; // The metadata are not older than what the coordinator before this one knew.
 
@@ -43,6 +44,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         : base(node, partition, cutBytes)
     {
         _topics = topics;
+        _rebalanceLog = new RebalanceLog(Logger);
         _sendShareRequest = sendShareRequest;
         _core = new GroupCoordinator(limits, Guid.NewGuid, () => NowMs) { ConfigOf = configOf };
     }
@@ -151,6 +153,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             _sendShareRequest(request, Log.Epoch).PipeTo(Self, success: answers => new SharesAnswered(request.Id, answers));
         foreach (TopicSearch search in _core.Effects.Searches) Task.Run(search.Find).PipeTo(Self, failure: _ => search);
         foreach (ExpressionCheck check in _core.Effects.Checks) Task.Run(check.Run).PipeTo(Self, failure: _ => check);
+        foreach ((string groupId, RebalanceEvent change) in _core.Effects.Rebalances) _rebalanceLog.Write(groupId, change);
         base.CarryOut();
     }
 }

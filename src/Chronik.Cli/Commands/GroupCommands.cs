@@ -43,6 +43,7 @@ internal static class GroupCommands
             foreach (string name in session.Get(names))
             {
                 GroupDetails described = await GroupDescription.OfAsync(session.Cluster, name);
+                described = await RebalanceRow.AddToAsync(session.Cluster, described);
                 groups.Add(await BlockingJob.WithKeysAsync(session.Cluster, described, mayRead: _ => true));
             }
 
@@ -53,6 +54,7 @@ internal static class GroupCommands
                 problems.AddRange(DropWarning.Of(group, DateTimeOffset.UtcNow).Select(drop => $"{drop.InWords()}. {DropWarning.Cure}"));
                 problems.AddRange(
                     BlockingJob.WorstOf(group).Select(row => $"{row.Blocking!.InWords(row.Topic, row.Partition)} {row.Blocking.Advice()}"));
+                problems.AddRange(group.Rebalances.Where(row => row.IsStorm).Select(row => row.StormInWords()));
                 foreach (string problem in problems) session.PrintNote(TerminalText.Escape($"{group.Group}: {problem}"));
             }
 

@@ -20,9 +20,28 @@ internal static class GroupTables
         if (jobs is not null) session.PrintSuccess(Totals(jobs));
         session.PrintSuccess(string.Empty);
         (jobs is null ? Offsets(group) : Jobs(group)).Write(session.Terminal);
-        if (group.Members.Count == 0) return;
+        if (group.Members.Count > 0) PrintBelow(session, Members(group));
+        if (group.Rebalances.Count > 0) PrintBelow(session, Rebalances(group));
+    }
+
+    private static void PrintBelow(Session session, Table table)
+    {
         session.PrintSuccess(string.Empty);
-        Members(group).Write(session.Terminal);
+        table.Write(session.Terminal);
+    }
+
+    private static Table Rebalances(GroupDetails group)
+    {
+        Table table = new("REBALANCED", "CAUSE", "CLIENT", "HOST", "MEMBER", "REASON");
+        foreach (RebalanceRow row in group.Rebalances)
+        {
+            TimeSpan age = TimeSpan.FromMilliseconds(Math.Max(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - row.Time));
+            table.Add([$"{Words.Duration(age)} ago", row.Cause, .. new[] { row.Client, row.Host, row.Member, row.Reason }.Select(OrDash)]);
+        }
+
+        return table;
+
+        static string OrDash(string? text) => string.IsNullOrEmpty(text) ? "-" : text;
     }
 
     private static string Totals(JobCounts jobs) =>

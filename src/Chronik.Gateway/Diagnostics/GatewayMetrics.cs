@@ -106,6 +106,8 @@ public sealed class GatewayMetrics : IDisposable
 
     public void Dispose() => _meter.Dispose();
 
+    internal ClientNotes Notes { get; } = new();
+
     /// <summary>Knows what clients use of their quotas; null until the node is ready.</summary>
     internal QuotaManager? Clients { get; set; }
 

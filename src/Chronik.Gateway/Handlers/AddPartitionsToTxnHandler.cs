@@ -58,6 +58,9 @@ internal sealed class AddPartitionsToTxnHandler(GatewayServices services)
                     (short)TransactionResponses.ForClient((KafkaError)result.PartitionErrorCode, request.Version, FencedSince);
             }
 
+            // The producer may have got its id from an earlier coordinator.
+            if (single.TopicResults is [{ ResultsByPartition: [{ PartitionErrorCode: 0 }, ..] }, ..])
+                Services.Metrics.Notes.NoteTransactionalProducer(body.V3AndBelowProducerId, request);
             return new() { ResultsByTopicV3AndBelow = single.TopicResults };
         }
 

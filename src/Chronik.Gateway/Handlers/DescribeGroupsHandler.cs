@@ -19,7 +19,12 @@ internal sealed class DescribeGroupsHandler(GatewayServices services)
         DescribeGroupsResponse response = new();
         foreach (string group in body.Groups)
         {
-            DescribeGroupsRequest forGroup = new() { Groups = [group], IncludeAuthorizedOperations = body.IncludeAuthorizedOperations };
+            DescribeGroupsRequest forGroup = new()
+            {
+                Groups = [group],
+                IncludeAuthorizedOperations = body.IncludeAuthorizedOperations,
+                IncludeRebalances = body.IncludeRebalances,
+            };
             response.Groups.AddRange((await AskCoordinatorAsync(group, forGroup, request).ConfigureAwait(false)).Groups);
         }
 

@@ -48,7 +48,7 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
 
     protected override async ValueTask<InitProducerIdResponse> HandleAsync(InitProducerIdRequest body, Request request)
     {
-        if (body.TransactionalId is not null) return await InitTransactionalAsync(body, request.Version).ConfigureAwait(false);
+        if (body.TransactionalId is not null) return await InitTransactionalAsync(body, request).ConfigureAwait(false);
         if (TryTake() is { } id) return Granted(id);
         long began = Services.Time.GetTimestamp();
         await _refill.WaitAsync().ConfigureAwait(false);
@@ -75,16 +75,17 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
 
     protected override InitProducerIdResponse Failure(InitProducerIdRequest body, Request request, KafkaError error) => Refused(error);
 
-    private async Task<InitProducerIdResponse> InitTransactionalAsync(InitProducerIdRequest body, short version)
+    private async Task<InitProducerIdResponse> InitTransactionalAsync(InitProducerIdRequest body, Request request)
     {
         // Clients give up on this error.
         if (Services.Node.Metadata.Level < FeatureLevel.Transactions) return Refused(KafkaError.TransactionalIdAuthorizationFailed);
         if (body.TransactionalId!.Length == 0) return Refused(KafkaError.InvalidRequest);
-        IResponseMessage? answer = await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, body, version)
+        IResponseMessage? answer = await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, body, request.Version)
             .ConfigureAwait(false);
         if (answer is not InitProducerIdResponse response) return Refused(KafkaError.NotCoordinator);
+        if (response.ErrorCode == 0) Services.Metrics.Notes.NoteTransactionalProducer(response.ProducerId, request);
         response.ErrorCode = (short)TransactionResponses.ForClient(
-            (KafkaError)response.ErrorCode, version, FirstVersionWithProducerFenced);
+            (KafkaError)response.ErrorCode, request.Version, FirstVersionWithProducerFenced);
         return response;
     }
 

@@ -179,10 +179,22 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
                 break;
 
             default:
+                if (group.CanRebalance) rebalances.Note(group, CauseOfRejoin(group, member, join), member, join.Request.Reason);
                 UpdateMember(group, member, join);
                 rebalances.RebalanceOrComplete(group);
                 break;
         }
+    }
+
+    /// <summary>A consumer's metadata also lists its partitions, so only its topics tell whether the subscription has changed.</summary>
+    private static string CauseOfRejoin(ClassicMembership group, GroupMember member, JoinAttempt join)
+    {
+        HashSet<string> before = [];
+        HashSet<string> after = [];
+        bool areKnown = group.ProtocolType == ConsumerSubscription.ProtocolType
+            && member.Protocols is [var old, ..] && ConsumerSubscription.TryReadTopics(old.Metadata, before)
+            && join.Protocols is [var next, ..] && ConsumerSubscription.TryReadTopics(next.Metadata, after);
+        return areKnown && !before.SetEquals(after) ? RebalanceCause.SubscriptionChanged : RebalanceCause.JoinedAgain;
     }
 
     private void AddMember(ClassicMembership group, JoinAttempt join, string memberId)
@@ -198,6 +210,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         if (group.Members.Count == 0) group.ProtocolType = join.Request.ProtocolType;
         if (group.State == GroupState.PreparingRebalance && group.PreviousState == GroupState.Empty) group.NewMemberAdded = true;
         group.Add(member);
+        rebalances.Note(group, RebalanceCause.Joined, member, join.Request.Reason);
 
         // The member cannot send heartbeats while it waits, so a timeout removes it in case its client is gone. A live client joins again.
         table.Timers.Set(GroupTimerKey.SessionOf(group, memberId), table.Now + table.Limits.NewMemberJoinTimeoutMs);
@@ -232,10 +245,12 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
 
             // The leader may already be assigning partitions to the old id, so the new one would get none.
             case GroupState.CompletingRebalance:
+                rebalances.Note(group, RebalanceCause.JoinedAgain, member, join.Request.Reason);
                 rebalances.PrepareRebalance(group);
                 break;
 
             default:
+                if (group.CanRebalance) rebalances.Note(group, RebalanceCause.JoinedAgain, member, join.Request.Reason);
                 rebalances.RebalanceOrComplete(group);
                 break;
         }

@@ -89,6 +89,7 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
                 group.RestartSession(member);
             }
 
+            table.Histories.Add(group.Id, new RebalanceEvent(RebalanceCause.AssignmentRefused));
             rebalances.PrepareRebalance(group);
             return;
         }
@@ -126,7 +127,12 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
         if (error != KafkaError.None) return error;
         if (request.GenerationId != group.Generation) return KafkaError.IllegalGeneration;
         group.RestartSession(group.Members[request.MemberId]);
-        if (UnreadPartitions.AreIn(group, table.Topics)) rebalances.PrepareRebalance(group);
+        if (UnreadPartitions.AreIn(group, table.Topics))
+        {
+            table.Histories.Add(group.Id, new RebalanceEvent(RebalanceCause.TopicsChanged));
+            rebalances.PrepareRebalance(group);
+        }
+
         return group.State == GroupState.PreparingRebalance ? KafkaError.RebalanceInProgress : KafkaError.None;
     }
 
@@ -145,9 +151,9 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
 
         LeaveGroupResponse response = new();
         bool anyoneLeft = false;
-        foreach ((string memberId, string? instanceId) in LeavingMembersOf(request, version))
+        foreach ((string memberId, string? instanceId, string? reason) in LeavingMembersOf(request, version))
         {
-            error = group is null ? KafkaError.UnknownMemberId : Leave(group, memberId, instanceId);
+            error = group is null ? KafkaError.UnknownMemberId : Leave(group, memberId, instanceId, reason);
             anyoneLeft |= error == KafkaError.None;
             AddLeaveResult(response, version, memberId, instanceId, error);
         }
@@ -174,16 +180,17 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
         else response.Members.Add(new() { MemberId = memberId, GroupInstanceId = instanceId, ErrorCode = (short)error });
     }
 
-    public static IEnumerable<(string MemberId, string? InstanceId)> LeavingMembersOf(LeaveGroupRequest request, short version) =>
-        version < 3 ? [(request.MemberId, null)] : request.Members.Select(member => (member.MemberId, member.GroupInstanceId));
+    public static IEnumerable<(string MemberId, string? InstanceId, string? Reason)> LeavingMembersOf(
+        LeaveGroupRequest request, short version) =>
+        version < 3 ? [(request.MemberId, null, null)] : request.Members.Select(one => (one.MemberId, one.GroupInstanceId, one.Reason));
 
-    private KafkaError Leave(ClassicMembership group, string memberId, string? instanceId)
+    private KafkaError Leave(ClassicMembership group, string memberId, string? instanceId, string? reason)
     {
         if (memberId.Length == 0)
         {
             // An administrator removes a static member by its instance id.
             if (instanceId is null || !group.TryGetStatic(instanceId, out string? current)) return KafkaError.UnknownMemberId;
-            rebalances.RemoveMember(group, group.Members[current]);
+            rebalances.RemoveMember(group, group.Members[current], RebalanceCause.Left, reason);
             return KafkaError.None;
         }
 
@@ -195,7 +202,7 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
         }
 
         KafkaError error = group.ValidateMember(memberId, instanceId);
-        if (error == KafkaError.None) rebalances.RemoveMember(group, group.Members[memberId]);
+        if (error == KafkaError.None) rebalances.RemoveMember(group, group.Members[memberId], RebalanceCause.Left, reason);
         return error;
     }
 }

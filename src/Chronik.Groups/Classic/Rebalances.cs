@@ -33,6 +33,10 @@ internal sealed class Rebalances(GroupTable table)
         }
     }
 
+    /// <summary>Remembers that a member makes the group rebalance.</summary>
+    public void Note(ClassicMembership group, string cause, GroupMember member, string? reason = null) =>
+        table.Histories.Add(group.Id, RebalanceEvent.Of(cause, member, reason));
+
     public void RebalanceOrComplete(ClassicMembership group)
     {
         if (group.CanRebalance) PrepareRebalance(group);
@@ -101,6 +105,7 @@ internal sealed class Rebalances(GroupTable table)
         foreach (GroupMember member in group.Members.Values
             .Where(member => member.WaitingJoin is null && member.InstanceId is null).ToList())
         {
+            Note(group, RebalanceCause.Missed, member);
             table.Timers.Cancel(GroupTimerKey.SessionOf(group, member.Id));
             group.Remove(member.Id);
         }
@@ -158,7 +163,12 @@ internal sealed class Rebalances(GroupTable table)
         if (group.State is not (GroupState.CompletingRebalance or GroupState.Stable) || group.PendingSync.Count == 0) return;
         foreach (string memberId in group.PendingSync.ToList())
         {
-            if (group.TryGetMember(memberId, out GroupMember? member)) FailWaitingRequests(group, member, KafkaError.UnknownMemberId);
+            if (group.TryGetMember(memberId, out GroupMember? member))
+            {
+                Note(group, RebalanceCause.Missed, member);
+                FailWaitingRequests(group, member, KafkaError.UnknownMemberId);
+            }
+
             table.Timers.Cancel(GroupTimerKey.SessionOf(group, memberId));
             group.Remove(memberId);
         }
@@ -175,14 +185,15 @@ internal sealed class Rebalances(GroupTable table)
         }
         else if (group.TryGetMember(memberId, out GroupMember? member) && !member.IsExcusedFromHeartbeat)
         {
-            RemoveMember(group, member);
+            RemoveMember(group, member, RebalanceCause.SessionExpired);
             OnMemberLeft(group);
         }
     }
 
     /// <summary>Removes a member. Its waiting requests get UNKNOWN_MEMBER_ID, so that the client starts over.</summary>
-    public void RemoveMember(ClassicMembership group, GroupMember member)
+    public void RemoveMember(ClassicMembership group, GroupMember member, string cause, string? reason = null)
     {
+        Note(group, cause, member, reason);
         FailWaitingRequests(group, member, KafkaError.UnknownMemberId);
         table.Timers.Cancel(GroupTimerKey.SessionOf(group, member.Id));
         group.Remove(member.Id);

@@ -115,4 +115,7 @@ internal sealed record ConsumerMember : ImageMember
     public override long Bytes => Overhead + Topics.Bytes + (Classic?.Bytes ?? 0)
         + (sizeof(char) * (IdsLength + (2L * (InstanceId?.Length ?? 0)) + (Expression?.Length ?? 0)))
         + (BytesPerPartition * (Assigned.Count + Revoked.Count + Target.Count));
+
+    public override bool HasSubscriptionOf(ImageMember earlier) =>
+        earlier is ConsumerMember known && Topics.Equals(known.Topics) && Expression == known.Expression;
 }

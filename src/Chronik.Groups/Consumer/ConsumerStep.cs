@@ -129,7 +129,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     private GroupAnswer Leave(LeaveGroupRequest request, short version)
     {
         LeaveGroupResponse response = new();
-        foreach ((string memberId, string? instanceId) in GroupSessions.LeavingMembersOf(request, version))
+        foreach ((string memberId, string? instanceId, _) in GroupSessions.LeavingMembersOf(request, version))
         {
             // An administrator removes a static member by its instance id.
             bool usesMemberId = memberId.Length > 0 || instanceId is null;

@@ -78,4 +78,7 @@ internal abstract record ImageMember
 
     /// <summary>The number of characters in the ids. <c>Id</c> counts twice, because the group also has it as a key.</summary>
     protected long IdsLength => (2L * Id.Length) + (RackId?.Length ?? 0) + ClientId.Length + ClientHost.Length;
+
+    /// <summary>True if the member asks for the same topics as its earlier state did.</summary>
+    public virtual bool HasSubscriptionOf(ImageMember earlier) => true;
 }

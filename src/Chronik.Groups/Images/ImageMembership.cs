@@ -224,6 +224,8 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
                 TImage before = Image;
                 Image = decision.Image;
                 OnImageChanged(before);
+                foreach (RebalanceEvent change in ImageChanges.Between<TImage, TMember>(before, Image, inputs))
+                    Table.Histories.Add(Id, change);
             }
 
             Answer(inputs, decision.Answers, error);

@@ -37,4 +37,6 @@ internal sealed record ShareGroupMember : ImageMember
     public PartitionSet Target { get; init; } = PartitionSet.Empty;
 
     public override long Bytes => Overhead + Topics.Bytes + (BytesPerPartition * Target.Count) + (sizeof(char) * IdsLength);
+
+    public override bool HasSubscriptionOf(ImageMember earlier) => earlier is ShareGroupMember known && Topics.Equals(known.Topics);
 }

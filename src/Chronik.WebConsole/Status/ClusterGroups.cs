@@ -52,7 +52,8 @@ internal sealed class ClusterGroups
         GroupReport[] byLag = [.. groups.OrderByDescending(group => group.Lag ?? -1)];
         GroupReport[] troubled =
         [
-            .. byLag.Select(group => (Group: group, Verdict: Judge.VerdictOf(group))).Where(one => one.Verdict is { NeedsAttention: true })
+            .. byLag.Select(group => (Group: group, Verdict: Judge.VerdictOf(group, snapshot.Holds, sees)))
+                .Where(one => one.Verdict is { NeedsAttention: true })
                 .OrderByDescending(one => one.Verdict!.Condition).Select(one => one.Group),
         ];
         IReadOnlyList<GroupReport> rows = query.PageOf<GroupReport>(query.Order switch
@@ -64,13 +65,15 @@ internal sealed class ClusterGroups
 
         // Judge the worst groups before the await below. During that wait, the next snapshot may evict the cached records on which their
         // verdicts rest.
-        GroupReport[] worst = [.. troubled.Take(WorstMax).Select(Judge.ToApiReport).Where(group => group.Advice is not null)];
+        GroupReport[] worst = [.. troubled.Take(WorstMax).Select(ToApiReport).Where(group => group.Advice is not null)];
         await Judge.LoadAsync(rows).ConfigureAwait(false);
-        return new GroupPage(groups.Count, query.Offset, [.. rows.Select(Judge.ToApiReport)], snapshot.Silent)
+        return new GroupPage(groups.Count, query.Offset, [.. rows.Select(ToApiReport)], snapshot.Silent)
         {
             IsIncomplete = snapshot.IsIncomplete,
             Attention = worst.Length == 0 ? null : new GroupAttention(troubled.Length, worst),
         };
+
+        GroupReport ToApiReport(GroupReport group) => Judge.ToApiReport(group, snapshot.Holds, sees);
     }
 
     /// <summary>The recent drops of all groups, the largest first.</summary>
@@ -84,14 +87,14 @@ internal sealed class ClusterGroups
     }
 
     /// <summary>The verdict that the list has for a group; null if there is none.</summary>
-    /// <param name="seesTopic">Only these topics count.</param>
-    public async Task<LagVerdict?> VerdictAsync(string id, Func<string, bool> seesTopic)
+    /// <param name="sees">Whether the caller may see a topic or a transaction. Only such topics count.</param>
+    public async Task<LagVerdict?> VerdictAsync(string id, Func<AclResourceType, string, bool> sees)
     {
         GroupSnapshot snapshot = await _snapshot.GetAsync().ConfigureAwait(false);
         if (snapshot.Groups.FirstOrDefault(one => one.Id == id) is not { } found) return null;
-        GroupReport group = WithOnlyTopics(found, seesTopic);
+        GroupReport group = WithOnlyTopics(found, topic => sees(AclResourceType.Topic, topic));
         await Judge.LoadAsync([group]).ConfigureAwait(false);
-        return Judge.VerdictOf(group);
+        return Judge.VerdictOf(group, snapshot.Holds, sees);
     }
 
     /// <summary>
@@ -125,7 +128,10 @@ internal sealed class ClusterGroups
         ];
         await Judge.LoadWorstAsync(groups).ConfigureAwait(false);
         return new GroupSnapshot(
-            groups, [.. nodes.Where((id, i) => lists[i] is null && _node.IsSelfOrReachable(id)).Select(id => id.Value)], !isComplete);
+            groups, [.. nodes.Where((id, i) => lists[i] is null && _node.IsSelfOrReachable(id)).Select(id => id.Value)], !isComplete)
+        {
+            Holds = await Holds.CollectAsync(_node, Judge.PositionsOf(groups)).ConfigureAwait(false),
+        };
     }
 
     /// <summary>All groups of another node; null if it does not answer.</summary>
@@ -147,5 +153,8 @@ internal sealed class ClusterGroups
     }
 
     /// <summary>All groups at one moment. <c>Silent</c> lists the nodes that are reachable but did not answer.</summary>
-    private sealed record GroupSnapshot(IReadOnlyList<GroupReport> Groups, IReadOnlyList<int> Silent, bool IsIncomplete);
+    private sealed record GroupSnapshot(IReadOnlyList<GroupReport> Groups, IReadOnlyList<int> Silent, bool IsIncomplete)
+    {
+        public Holds Holds { get; init; } = Holds.Unknown;
+    }
 }

@@ -37,6 +37,15 @@ internal sealed record GroupReport(
     /// <summary>What to do; null if nothing.</summary>
     public string? Advice { get; init; }
 
+    /// <summary>The next command; null if there is none but <c>chronik group describe</c>.</summary>
+    public string? Command { get; init; }
+
+    /// <summary>How many rebalances the last 6 minutes had; null for none, and from old versions.</summary>
+    public int? RecentRebalances { get; init; }
+
+    /// <summary>While the group rebalances again and again: the last change of the client that causes most of it.</summary>
+    public RebalanceRow? Storm { get; init; }
+
     /// <summary>The age of the oldest unread record, among the partitions that lag most or stand still; null if unknown.</summary>
     public long? BehindSeconds { get; init; }
 
@@ -67,11 +76,14 @@ internal sealed record TopicLag(string Topic, long? Lag, int Worst, long WorstLa
     /// <summary>Only between nodes: the few partitions by which the group is judged; null without lag, and from old versions.</summary>
     public IReadOnlyList<LagPlace>? Places { get; init; }
 
+    /// <summary>Only between nodes: a partition that the members cannot read; null for none, and from old versions.</summary>
+    public OfflinePartition? Offline { get; init; }
+
     /// <summary>Only for a share group; null if unknown, and from old versions.</summary>
     public JobCounts? Jobs { get; init; }
 }
 
-/// <summary>The groups that are stuck, behind or stopped.</summary>
+/// <summary>The groups that are stuck, rebalancing, behind or stopped.</summary>
 /// <param name="Worst">The first few; the worst comes first.</param>
 internal sealed record GroupAttention(int Total, IReadOnlyList<GroupReport> Worst);
 

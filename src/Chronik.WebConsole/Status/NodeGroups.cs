@@ -19,8 +19,9 @@ internal sealed class NodeGroups
 
     // Estimated sizes in JSON, which keep an answer below its size limit.
     private const int GroupBytes = 200;
-    private const int TopicBytes = 100;
-    private const int PlaceBytes = 150;
+    private const int TopicBytes = 150;
+    private const int PlaceBytes = 280;
+    private const int StormBytes = 200 + (EscapeBytes * 600); // A storm has three texts of a client.
     private const int JobsBytes = 160;
     private const int EscapeBytes = 6; // JSON may write a letter of an id as \uXXXX.
     private const int DescribesAtOnce = 32; // Heartbeats wait behind these requests.
@@ -57,7 +58,7 @@ internal sealed class NodeGroups
             : matching.Take(Math.Min(request.Most, NodeAnswer.RowsMax));
         foreach (GroupReport group in requested)
         {
-            bytes += GroupBytes + (EscapeBytes * group.Id.Length) + group.Topics!.Sum(BytesOf);
+            bytes += GroupBytes + (EscapeBytes * group.Id.Length) + group.Topics!.Sum(BytesOf) + (group.Storm is null ? 0 : StormBytes);
             if (bytes > NodeAnswer.BytesMax && page.Count > 0)
                 return all with { Total = matching.Count, Groups = page, Next = page[^1].Id };
             page.Add(group);
@@ -68,7 +69,9 @@ internal sealed class NodeGroups
 
     // The name counts twice, because it may also appear in the group's worst partition.
     private static int BytesOf(TopicLag topic) =>
-        TopicBytes + (2 * topic.Topic.Length) + (PlaceBytes * (topic.Places?.Count ?? 0)) + (topic.Jobs is null ? 0 : JobsBytes);
+        TopicBytes + (2 * topic.Topic.Length) + (topic.Places?.Sum(BytesOf) ?? 0) + (topic.Jobs is null ? 0 : JobsBytes);
+
+    private static int BytesOf(LagPlace place) => PlaceBytes + (EscapeBytes * (place.Reader?.ClientId.Length ?? 0));
 
     private async Task<GroupList> CollectAsync()
     {
@@ -97,7 +100,19 @@ internal sealed class NodeGroups
             : await RosterAsync(group.GroupId, group.GroupType).ConfigureAwait(false);
         GroupProgress? progress = await ProgressAsync(group.GroupId, group.GroupType).ConfigureAwait(false);
         IEnumerable<string> assigned = (roster?.Members ?? []).SelectMany(member => member.Partitions).Select(one => one.Topic);
-        return new DescribedGroup(group, roster, progress, [.. assigned.Union(progress?.Topics ?? [])]);
+        return new DescribedGroup(group, roster, progress, [.. assigned.Union(progress?.Topics ?? [])])
+        {
+            History = await HistoryAsync(group.GroupId).ConfigureAwait(false),
+        };
+    }
+
+    private async Task<(int Recent, RebalanceRow? Storm)> HistoryAsync(string id)
+    {
+        DescribeGroupsRequest request = new() { Groups = [id], IncludeRebalances = true };
+        return await _node.AskGroupCoordinatorAsync(id, request, DescribeVersion, Origin).ConfigureAwait(false)
+            is DescribeGroupsResponse { Groups: [{ } group] }
+            ? (group.RecentRebalances, RebalanceRow.Of(group).FirstOrDefault(row => row.IsStorm))
+            : default;
     }
 
     private async Task<GroupRoster?> RosterAsync(string id, string kind)
@@ -147,6 +162,8 @@ internal sealed class NodeGroups
             id, group.Listed.GroupState, group.Roster?.Members.Count, _node.Id.Value, Lag: null, Worst: null, WorstLag: 0, Partitions: 0)
         {
             Kind = group.Listed.GroupType,
+            RecentRebalances = group.History.Recent > 0 ? group.History.Recent : null,
+            Storm = group.History.Storm,
         };
         TopicLags lags = new(id, group.Roster, group.Progress, round);
         return report.With([.. group.Topics.Where(logs.ContainsKey).Select(topic => lags.Of(topic, FiguresOf(topic)))]);
@@ -168,5 +185,8 @@ internal sealed class NodeGroups
     /// <param name="Roster">Null if the coordinator did not answer.</param>
     /// <param name="Progress">Null if the coordinator did not answer.</param>
     private sealed record DescribedGroup(
-        ListGroupsResponse.ListedGroup Listed, GroupRoster? Roster, GroupProgress? Progress, string[] Topics);
+        ListGroupsResponse.ListedGroup Listed, GroupRoster? Roster, GroupProgress? Progress, string[] Topics)
+    {
+        public (int Recent, RebalanceRow? Storm) History { get; init; }
+    }
 }

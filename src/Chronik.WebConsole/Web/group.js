@@ -5,7 +5,7 @@ import { groupPlace, usePolled } from './api.js';
 import { ChangeDialog, Opener } from './change.js';
 import { Chart } from './charts.js';
 import { lettersLink } from './failures.js';
-import { count, duration, known, plural } from './format.js';
+import { count, duration, known, moment, plural } from './format.js';
 import { behindColumn, behindOf, GroupState } from './groups.js';
 import { blockingColumn, jobColumns, JobFigures } from './jobs.js';
 import { Badge, Figure, Heading, Loaded, Pager, say, Section, Soft, Table } from './parts.js';
@@ -55,6 +55,20 @@ function Members({ group }) {
       <p class="soft">These are the first of ${plural(group.memberCount, 'member')}.</p>`}`;
 }
 
+function Rebalances({ group: { rebalances = [] } }) {
+  const client = row => row.member && html`${row.client}<br /><small class="soft">${row.member}</small>`;
+  return rebalances.length > 0 && html`
+    <${Section} title="Last rebalances">
+      <${Table} name="Last rebalances" rows=${rebalances.map((row, place) => ({ ...row, place }))} keyOf=${row => row.place} columns=${[
+        { title: 'Time', cell: row => moment(row.time) },
+        { title: 'Cause', cell: row => row.cause },
+        { title: 'Client', kind: 'name', cell: client },
+        { title: 'Host', cell: row => row.host },
+        { title: "Client's reason", cell: row => row.reason },
+      ]} />
+    <//>`;
+}
+
 function Figures({ group }) {
   const figures = [
     ['Records to read', count(group.lag)], ['Time behind', behindOf(group)], ['Members', count(group.memberCount)],
@@ -92,7 +106,7 @@ function Queue({ group, tab, order, params }) {
   const content = () => {
     if (tab === 'settings') return html`<${QueueSettings} group=${group} params=${params} />`;
     if (tab === 'partitions') return html`<${Partitions} group=${group} order=${order} />`;
-    return html`<${Workers} group=${group} params=${params} /><${LagChart} history=${group.history} />`;
+    return html`<${Workers} group=${group} params=${params} /><${Rebalances} group=${group} /><${LagChart} history=${group.history} />`;
   };
   return html`
     <${JobFigures} queue=${group} />
@@ -129,6 +143,7 @@ export function Group({ parts: [, id, tab = ''], params }) {
       <${Figures} group=${group} />
       <${Section} title="Partitions"><${Partitions} group=${group} order=${order} /><//>
       ${group.memberCount > 0 && html`<${Section} title="Members"><${Members} group=${group} /><//>`}
+      <${Rebalances} group=${group} />
       <${LagChart} history=${group.history} />`}
     <//>`;
 }

@@ -8,7 +8,7 @@ import { Badge, Figure, Filter, Heading, Loaded, Pager, Soft, Table } from './pa
 
 const conditions = {
   Stuck: ['bad', 'stuck'], Behind: ['warn', 'behind'], Stopped: ['warn', 'stopped'], Watching: ['note', 'watching'],
-  CatchingUp: ['note', 'catching up'],
+  CatchingUp: ['note', 'catching up'], Rebalancing: ['warn', 'rebalancing'],
 };
 
 /** The condition of a group that is not fine. Otherwise the state in Kafka's word, as its tools show it. */

@@ -29,3 +29,24 @@ tests:
       - {eval_time: 66m, expr: *firing, exp_samples: []}
       - {eval_time: 83m, expr: *firing, exp_samples: []}
       - {eval_time: 101m, expr: *firing, exp_samples: *drops}
+
+  # The group "storms" rebalances again and again from minute 2 to minute 10. The group "deployed" restarts each of its members once.
+  - interval: 1m
+    input_series:
+      - {series: 'chronik_group_rebalance_repeats{job="chronik", instance="a", group="storms"}', values: 0 0 10+10x8 0x5}
+      - {series: 'chronik_group_rebalance_repeats{job="chronik", instance="a", group="deployed"}', values: 0x15}
+      - {series: 'chronik_group_recent_rebalances{job="chronik", instance="a", group="deployed"}', values: 100x15}
+    promql_expr_test:
+      - {eval_time: 4m, expr: *firing, exp_samples: []}
+      - {eval_time: 6m, expr: *firing, exp_samples: [{labels: '{alertname="ChronikGroupRebalancing", group="storms"}', value: 1}]}
+      - {eval_time: 13m, expr: *firing, exp_samples: []}
+
+  # Node a has a transaction that stays open until minute 10. Node b has only short ones.
+  - interval: 1m
+    input_series:
+      - {series: 'chronik_transactions_oldest_age_seconds{job="chronik", instance="a"}', values: 0+60x10 0x5}
+      - {series: 'chronik_transactions_oldest_age_seconds{job="chronik", instance="b"}', values: 30x15}
+    promql_expr_test:
+      - {eval_time: 5m, expr: *firing, exp_samples: []}
+      - {eval_time: 8m, expr: *firing, exp_samples: [{labels: '{alertname="ChronikTransactionStaysOpen"}', value: 1}]}
+      - {eval_time: 12m, expr: *firing, exp_samples: []}

@@ -29,12 +29,13 @@ internal static class GroupFindings
         GroupDetails group = described with { Partitions = waiting };
         long lag = group.Partitions.Sum(row => row.Lag ?? 0);
         Finding? judged = OfVerdict(group, verdict);
-        Finding? pace = judged ?? (HasDeletedLag(described) ? null : Trend(past, IsShared(group)));
+        Finding? pace = judged ?? (HasDeletedLag(described) ? null : Trend(past, AdviceIfSlow(group, verdict)));
         bool isWorking = group is { Members.Count: > 0, State: "Stable" };
         Finding?[] all = isWorking
-            ? [UnknownLag(group), UnassignedLag(group), pace, Skew(group, lag), IdleMembers(group)]
+            ? [UnknownLag(group), UnassignedLag(group), pace, IsExplained(verdict) ? null : Skew(group, lag), IdleMembers(group)]
             : [group.Members.Count == 0 ? NoMembers(group, lag, verdict) : Rebalance(group), judged, UnknownLag(group)];
         List<Finding> found = [.. BlockingJob.WorstOf(group).Select(Blocked), .. all.OfType<Finding>()];
+        if (verdict?.Storm is not null) return [judged!, .. found.Where(finding => finding.Level == Note)];
         if (isWorking && judged is null && found.TrueForAll(finding => finding.Level == Note))
         {
             found.Insert(0, lag == 0
@@ -110,12 +111,26 @@ internal static class GroupFindings
     /// <summary>The verdict as a finding. Null for a stopped group, which <see cref="NoMembers"/> reports.</summary>
     private static Finding? OfVerdict(GroupDetails group, LagVerdict? verdict) => verdict?.Condition switch
     {
-        LagCondition.Stuck when IsShared(group) => new Finding(Bad, $"The group is stuck. {verdict.Reason}", verdict.Advice),
-        LagCondition.Stuck => new Finding(Bad, $"The group is stuck. {verdict.Reason}", $"{ReaderOf(group, verdict)}{verdict.Advice}"),
+        LagCondition.Stuck when verdict.Cause == LagCause.HangingMember && !IsShared(group) =>
+            new Finding(Bad, $"The group is stuck. {verdict.Reason}", $"{ReaderOf(group, verdict)}{verdict.Advice}"),
+        LagCondition.Stuck => new Finding(Bad, $"The group is stuck. {verdict.Reason}", verdict.Advice),
+        LagCondition.Rebalancing => new Finding(Warn, $"The group rebalances again and again. {verdict.Reason}", verdict.Advice),
         LagCondition.Behind => new Finding(Warn, $"The group is behind. {verdict.Reason}", verdict.Advice),
         LagCondition.CatchingUp => new Finding(Note, $"The group catches up. {verdict.Reason}"),
         LagCondition.Watching => new Finding(Note, $"The node is watching. {verdict.Reason}"),
         _ => null,
+    };
+
+    private static bool IsExplained(LagVerdict? verdict) => verdict?.Cause is not (null or LagCause.Unknown or LagCause.SlowGroup)
+        && (verdict.NeedsAttention || verdict.Cause is LagCause.OpenTransaction or LagCause.Quota);
+
+    private static string AdviceIfSlow(GroupDetails group, LagVerdict? verdict) => verdict?.Cause switch
+    {
+        LagCause.Quota => $"A quota throttles the group. {LagWords.AdviceOf(verdict)}",
+        LagCause.OpenTransaction => "The group waits for an open transaction.",
+        LagCause.HotPartition => $"{verdict.Topic}-{verdict.Place.Partition} is hot. {LagWords.AdviceOf(verdict)}",
+        LagCause.BlockedKey => LagWords.AdviceOf(verdict),
+        _ => LagWords.AdviceIfSlow(IsShared(group), canSplit: group.Members.Any(member => member.Partitions.Count > 1)),
     };
 
     private static string ReaderOf(GroupDetails group, LagVerdict verdict) =>
@@ -123,7 +138,7 @@ internal static class GroupFindings
             ? $"{client} reads this partition. "
             : "";
 
-    private static Finding? Trend(IReadOnlyList<LagSample> samples, bool isShared)
+    private static Finding? Trend(IReadOnlyList<LagSample> samples, string adviceIfSlow)
     {
         if (samples.Count == 0) return null;
         LagSample now = samples[^1];
@@ -143,7 +158,7 @@ internal static class GroupFindings
             ? new Finding(
                 Note, $"The group catches up: {rates}. At this rate it needs "
                 + $"{Words.Duration(TimeSpan.FromSeconds(Math.Min(lag / (readRate - writeRate), int.MaxValue)))}.")
-            : new Finding(Warn, $"The group does not catch up: {rates}.", LagVerdict.AdviceIfSlow(isShared));
+            : new Finding(Warn, $"The group does not catch up: {rates}.", adviceIfSlow);
     }
 
     private static Finding? Skew(GroupDetails group, long lag)

@@ -31,6 +31,9 @@ internal sealed record GroupAnswer(
 
     /// <summary>Only for a share group; null if unknown.</summary>
     public JobCounts? Jobs { get; init; }
+
+    /// <summary>The last rebalances; the newest comes first.</summary>
+    public IReadOnlyList<RebalanceRow> Rebalances { get; init; } = [];
 }
 
 /// <summary>A group in one partition. Figures are null if unknown.</summary>

@@ -24,6 +24,7 @@ internal static class GroupsApi
         ListQuery query = call.List;
         bool sortsByLag = call.Choice("order", otherwise: "name", "name", "lag") == "lag";
         GroupDetails group = await GroupDescription.OfAsync(call.Cluster, IdOf(call, AclOperation.Describe));
+        group = await RebalanceRow.AddToAsync(call.Cluster, group);
         group = await BlockingJob.WithKeysAsync(
             call.Cluster, group, topic => call.Caller.May(AclOperation.Read, AclResourceType.Topic, topic));
         IReadOnlySet<TopicPartition> laggingOnlyByMarkers = await MarkerLag.FindAsync(call.Cluster, call.Caller, group);
@@ -41,7 +42,8 @@ internal static class GroupsApi
         long? lag = Total(lags.Values);
 
         // The verdict may be a moment older than the description.
-        LagVerdict? verdict = lag == 0 ? null : await call.Api.View.Groups.VerdictAsync(group.Group, call.Caller.SeesTopic);
+        LagVerdict? verdict = lag == 0 ? null : await call.Api.View.Groups.VerdictAsync(group.Group, call.Caller.Sees);
+        if (verdict is null && group.Rebalances.FirstOrDefault(row => row.IsStorm) is { } storm) verdict = LagVerdict.OfStorm(storm);
         PartitionLag[] page = await WithAgesAsync(
             call, group.Kind, query.PageOf<LagRow>(sortsByLag ? rows.OrderByDescending(row => row.Lag ?? long.MaxValue) : rows));
         SeenFailures failures = await call.Api.Failures.RecentAsync(call.Caller);
@@ -60,7 +62,8 @@ internal static class GroupsApi
         {
             Failures = failures.OfGroup(group.Group, drops),
             Jobs = JobCounts.Sum(group.Partitions.Select(row => row.Jobs)),
-            Condition = lag == 0 ? LagCondition.Fine : verdict?.Condition,
+            Condition = verdict?.Condition ?? (lag == 0 ? LagCondition.Fine : null),
+            Rebalances = group.Rebalances,
             BehindSeconds = page.Select(row => row.BehindSeconds).Append(verdict?.AgeMs / 1000).Max(),
         };
     }

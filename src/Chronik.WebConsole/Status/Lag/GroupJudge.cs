@@ -1,4 +1,5 @@
 using Chronik.Admin;
+using Chronik.Metadata;
 
 namespace Chronik.WebConsole;
 
@@ -29,21 +30,41 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
 
     public Task LoadAsync(IEnumerable<GroupReport> groups) => unread.LoadAsync(BacklogsOf(groups));
 
-    /// <summary>The worst partition's verdict, from the records that are loaded. Null without lag, and for nodes of old versions.</summary>
-    public LagVerdict? VerdictOf(GroupReport group) =>
-        VerdictsOf(group).MaxBy(verdict => (verdict.Condition, verdict.AgeMs ?? 0, verdict.Place.Lag));
+    /// <summary>Where groups with members wait. Those that have stood still for longest come first.</summary>
+    public IEnumerable<ReadPosition> PositionsOf(IEnumerable<GroupReport> groups) => groups.Where(group => group.Members > 0)
+        .SelectMany(PlacesOf).OrderByDescending(one => Math.Max(one.Place.StillMs, one.Place.WatchedMs))
+        .Select(BacklogOf).OfType<Backlog>().Select(backlog => backlog.Position);
+
+    /// <summary>The worst verdict, from the records that are loaded. Null without lag or trouble, and for nodes of old versions.</summary>
+    /// <param name="sees">Whether the caller may describe a transactional id or the cluster.</param>
+    public LagVerdict? VerdictOf(GroupReport group, Holds holds, Func<AclResourceType, string, bool> sees)
+    {
+        IEnumerable<LagVerdict> offline = (group.Topics ?? []).Where(topic => topic.Offline?.ForMs >= LagRules.OfflineMs)
+            .Select(topic => LagVerdict.OfOffline(topic.Topic, topic.Offline!));
+        LagVerdict? worst = VerdictsOf(group, holds).Concat(offline)
+            .MaxBy(verdict => (verdict.Condition, IsBeyondMembers(verdict), verdict.AgeMs ?? 0, verdict.Place.Lag));
+        if (group.Storm is { } storm && (worst is null || !IsBeyondMembers(worst))) return LagVerdict.OfStorm(storm);
+        if (worst?.Transaction is not { Id: { } id } open) return worst;
+        bool maySee = sees(AclResourceType.TransactionalId, id) || sees(AclResourceType.Cluster, AclRule.ClusterName);
+        return maySee ? worst : worst with { Transaction = open with { Id = null, Client = null } };
+
+        // Such a cause may make members fail, too. So it comes before what the members do.
+        static bool IsBeyondMembers(LagVerdict verdict) =>
+            verdict is { NeedsAttention: true, Cause: LagCause.OfflinePartition or LagCause.OpenTransaction };
+    }
 
     /// <summary>The report as the API shows it.</summary>
-    public GroupReport ToApiReport(GroupReport group)
+    public GroupReport ToApiReport(GroupReport group, Holds holds, Func<AclResourceType, string, bool> sees)
     {
-        LagVerdict? verdict = VerdictOf(group);
+        LagVerdict? verdict = VerdictOf(group, holds, sees);
         return group with
         {
             Condition = verdict?.Condition ?? (group.Lag == 0 ? LagCondition.Fine : null),
             Reason = verdict?.Reason,
             Advice = verdict?.Advice,
-            BehindSeconds = group.Lag == 0 ? 0 : VerdictsOf(group).Max(one => one.AgeMs) / 1000,
-            Topics = group.Topics?.Select(topic => topic with { Places = null }).ToList(),
+            Command = verdict?.Command,
+            BehindSeconds = group.Lag == 0 ? 0 : VerdictsOf(group, holds).Max(one => one.AgeMs) / 1000,
+            Topics = group.Topics?.Select(topic => topic with { Places = null, Offline = null }).ToList(),
         };
     }
 
@@ -69,9 +90,13 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
     private static IEnumerable<(string Topic, LagPlace Place)> PlacesOf(GroupReport group) =>
         (group.Topics ?? []).SelectMany(topic => topic.Places ?? [], (topic, place) => (topic.Topic, place));
 
-    private IEnumerable<LagVerdict> VerdictsOf(GroupReport group) => PlacesOf(group)
-        .Select(one => LagRules.VerdictOf(one.Topic, one.Place, unread.Find(BacklogOf(one)), group.Members > 0, NowMs))
-        .Select(verdict => verdict with { IsShared = group.Kind == GroupRoster.Share });
+    private IEnumerable<LagVerdict> VerdictsOf(GroupReport group, Holds holds) => PlacesOf(group).Select(one =>
+    {
+        Backlog? backlog = BacklogOf(one);
+        LagVerdict verdict = LagRules.VerdictOf(one.Topic, one.Place, unread.Find(backlog), group.Members > 0, NowMs);
+        Hold? hold = holds.At(backlog?.Position, one.Place.Reader);
+        return LagCauses.Explain(verdict with { IsShared = group.Kind == GroupRoster.Share }, hold, group.State, NowMs);
+    });
 
     private IEnumerable<Backlog> BacklogsOf(IEnumerable<GroupReport> groups) =>
         groups.SelectMany(PlacesOf).Select(BacklogOf).OfType<Backlog>();

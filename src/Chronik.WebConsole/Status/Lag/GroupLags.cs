@@ -9,6 +9,10 @@ namespace Chronik.WebConsole;
 /// <param name="Jobs">Only for a share group.</param>
 internal sealed record GroupLag(string Group, string Topic, long? Records, long? AgeMs, long? StalledMs, JobCounts? Jobs = null);
 
+/// <param name="Recent">How many rebalances the last minutes had.</param>
+/// <param name="Repeats">How often in a row one client has caused them; 0 unless the group rebalances again and again.</param>
+internal sealed record GroupRebalances(string Group, int Recent, int Repeats);
+
 /// <summary>
 /// The lags of the groups that this node coordinates, for the metrics. A measurement asks other nodes, so no caller waits for one. Each
 /// call starts the measurement for the next call, and without calls nothing runs. Thread-safe.
@@ -37,6 +41,10 @@ internal sealed class GroupLags(ChronikNode node, NodeGroups groups, TimeProvide
         return last is not null && time.GetElapsedTime(last.Began) < ValidFor ? last.Lags.Where(lag => Coordinates(lag.Group)) : [];
     }
 
+    /// <summary>The groups with recent rebalances in the last measurement; the worst comes first. Starts no measurement.</summary>
+    public IEnumerable<GroupRebalances> LatestRebalances() =>
+        _last is { } last && time.GetElapsedTime(last.Began) < ValidFor ? last.Rebalances.Where(one => Coordinates(one.Group)) : [];
+
     private bool Coordinates(string group) =>
         node.OffsetsPartitionOf(group) is { } partition && node.Find(partition)?.View is { IsLeader: true };
 
@@ -54,7 +62,10 @@ internal sealed class GroupLags(ChronikNode node, NodeGroups groups, TimeProvide
             IEnumerable<GroupLag> ranked = readers.SelectMany(_judge.LagsOf)
                 .OrderByDescending(lag => DropWarning.Of(lag.Group, lag.Topic, lag.Jobs, time.GetUtcNow()) is not null)
                 .ThenByDescending(lag => lag.StalledMs >= LagRules.StandstillMs).ThenByDescending(lag => lag.Records);
-            _last = new Measurement(began, [.. ranked]);
+            IEnumerable<GroupRebalances> rebalances = readers.Where(group => group.RecentRebalances > 0)
+                .Select(group => new GroupRebalances(group.Id, group.RecentRebalances!.Value, group.Storm?.Repeats ?? 0))
+                .OrderByDescending(one => (one.Repeats, one.Recent));
+            _last = new Measurement(began, [.. ranked], [.. rebalances]);
         }
         catch (Exception e)
         {
@@ -62,5 +73,5 @@ internal sealed class GroupLags(ChronikNode node, NodeGroups groups, TimeProvide
         }
     }
 
-    private sealed record Measurement(long Began, IReadOnlyList<GroupLag> Lags);
+    private sealed record Measurement(long Began, IReadOnlyList<GroupLag> Lags, IReadOnlyList<GroupRebalances> Rebalances);
 }

@@ -14,6 +14,12 @@ internal static class LagRules
     /// </summary>
     public const long StandstillMs = 90_000;
 
+    /// <summary>A group is stuck when it waits at a transaction that has been open for this long. Most end within seconds.</summary>
+    public const long TransactionMs = 45_000;
+
+    /// <summary>A group is stuck when one of its partitions has had no leader for this long. An election takes seconds.</summary>
+    public const long OfflineMs = 30_000;
+
     /// <summary>A group is behind when its oldest unread record is this old, unless the group catches up.</summary>
     public const long BehindMs = 5 * 60_000;
 

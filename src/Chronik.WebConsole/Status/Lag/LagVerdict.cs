@@ -1,4 +1,5 @@
-using Chronik.Client;
+using Chronik.Admin;
+using Chronik.Gateway;
 
 namespace Chronik.WebConsole;
 
@@ -12,6 +13,9 @@ internal enum LagCondition
     Watching,
     Stopped,
     Behind,
+
+    /// <summary>The group rebalances again and again, with or without lag.</summary>
+    Rebalancing,
     Stuck,
 }
 
@@ -22,6 +26,24 @@ internal enum LagCondition
 /// <param name="Rate">Records a second, up to the last advance; null if unknown.</param>
 internal sealed record LagPlace(int Partition, long Offset, long Lag, long StillMs, long WatchedMs, double? Rate)
 {
+    /// <summary>The client that reads the partition, or one of those that share it; null for none, and from old versions.</summary>
+    public ClientName? Reader { get; init; }
+
+    /// <summary>How many partitions that member reads.</summary>
+    public int ReaderPartitions { get; init; }
+
+    /// <inheritdoc cref="LagSpread.IsHot"/>
+    public bool IsHot { get; init; }
+
+    /// <inheritdoc cref="LagSpread.IsReaderSlow"/>
+    public bool IsReaderSlow { get; init; }
+
+    /// <summary>In a share group with order: true if most records wait for one with the same key, or if that one has failed.</summary>
+    public bool IsBlocked { get; init; }
+
+    /// <summary>For a verdict that does not rest on lag.</summary>
+    public static LagPlace WithoutLag(int partition, long stillMs) => new(partition, Offset: 0, Lag: 0, stillMs, stillMs, Rate: null);
+
     /// <summary>How long the group needs for the records that wait now; null if unknown.</summary>
     public double? TimeToConsumeMs() => Lag * 1000.0 / Rate;
 }
@@ -33,37 +55,36 @@ internal sealed record LagVerdict(LagCondition Condition, string Topic, LagPlace
     /// <summary>True for a share group.</summary>
     public bool IsShared { get; init; }
 
+    public LagCause Cause { get; init; }
+
+    /// <summary>Set if the cause is an open transaction.</summary>
+    public HoldingTransaction? Transaction { get; init; }
+
+    public long TransactionAgeMs { get; init; }
+
+    /// <summary>Set if the group rebalances again and again. The verdict then has no partition.</summary>
+    public RebalanceRow? Storm { get; init; }
+
     public bool NeedsAttention => Condition >= LagCondition.Stopped;
 
-    /// <summary>One or two sentences; null if the group is fine.</summary>
-    public string? Reason => Condition switch
-    {
-        LagCondition.Stuck => $"It has not moved in {Name} for at least {Time(Place.StillMs)}, with {Records} waiting.",
-        LagCondition.Stopped => $"No consumer is running, and {Name} has {Records} waiting.",
-        LagCondition.Behind => $"It reads too slowly: it needs {Needed} for the {Records} waiting in {Name}.",
-        LagCondition.CatchingUp => $"It needs {Needed} for the {Records} waiting in {Name}.",
-        LagCondition.Watching =>
-            $"Old records wait in {Name}. The group counts as stuck unless it moves within {Time(LagRules.StandstillMs - Place.StillMs)}.",
-        _ => null,
-    };
+    /// <summary>A few sentences; null if the group is fine.</summary>
+    public string? Reason => LagWords.ReasonOf(this);
 
     /// <summary>What to do; null if nothing.</summary>
-    public string? Advice => Condition switch
-    {
-        LagCondition.Stuck => "A consumer may hang, or fail at one record again and again. Read its log, and open the next record.",
-        LagCondition.Stopped => "Start its consumers, or delete the group if nobody needs it.",
-        LagCondition.Behind => AdviceIfSlow(IsShared),
-        _ => null,
-    };
+    public string? Advice => NeedsAttention ? LagWords.AdviceOf(this) : null;
 
-    private string Name => $"{Topic}-{Place.Partition}";
+    /// <summary>The next command; null if there is none but <c>chronik group describe</c>.</summary>
+    public string? Command => NeedsAttention ? LagWords.CommandOf(this) : null;
 
-    private string Records => Words.Count(Place.Lag, "record");
+    public static LagVerdict OfStorm(RebalanceRow storm) =>
+        new(LagCondition.Rebalancing, Topic: "", LagPlace.WithoutLag(0, 0), AgeMs: null) { Cause = LagCause.Rebalances, Storm = storm };
 
-    private string Needed => Time(Place.TimeToConsumeMs() ?? 0);
-
-    public static string AdviceIfSlow(bool isShared) =>
-        isShared ? "Add workers, or make them faster." : "Add members, up to one for each partition, or make them faster.";
-
-    private static string Time(double ms) => Words.Duration(TimeSpan.FromSeconds(Math.Min(ms / 1000, int.MaxValue)));
+    public static LagVerdict OfOffline(string topic, OfflinePartition offline) =>
+        new(LagCondition.Stuck, topic, LagPlace.WithoutLag(offline.Partition, offline.ForMs), AgeMs: null)
+        {
+            Cause = LagCause.OfflinePartition,
+        };
 }
+
+/// <summary>A partition whose leader has not answered for some time.</summary>
+internal sealed record OfflinePartition(int Partition, long ForMs);

@@ -17,8 +17,12 @@ internal sealed class PaceRound(ChronikNode node, long nowMs, PaceRound? before)
 
     private readonly Dictionary<(string Group, TopicPartition Partition), Observation> _thisRound = [];
     private readonly Dictionary<TopicPartition, RecentCommits> _logs = [];
+    private readonly Dictionary<TopicPartition, long> _offlineSinceMs = [];
+    private readonly Dictionary<string, (TopicEnds Older, TopicEnds Newer)> _ends = [];
     private readonly bool _isAfterPause = before is null || nowMs - before.NowMs > PauseMs;
     private Dictionary<(string Group, TopicPartition Partition), Observation> _previousRound = before?._thisRound ?? [];
+    private Dictionary<TopicPartition, long> _previousOfflineSinceMs = before?._offlineSinceMs ?? [];
+    private Dictionary<string, (TopicEnds Older, TopicEnds Newer)> _previousEnds = before?._ends ?? [];
 
     private long NowMs => nowMs;
 
@@ -52,11 +56,33 @@ internal sealed class PaceRound(ChronikNode node, long nowMs, PaceRound? before)
             WatchedMs: nowMs - seen.FirstSeenMs, seen.Pace.Rate);
     }
 
+    /// <summary>Remembers a partition whose leader does not answer. Returns for how long that has been so.</summary>
+    public long TrackOffline(TopicPartition partition)
+    {
+        _offlineSinceMs[partition] = _previousOfflineSinceMs.GetValueOrDefault(partition, nowMs);
+        return nowMs - _offlineSinceMs[partition];
+    }
+
+    /// <summary>The records that each partition has got in the last minute or two. If these are few: the records that it has.</summary>
+    public long[] TrackWrites(string topic, LogFigures[] logs)
+    {
+        TopicEnds now = new([.. logs.Select(log => log.End)], nowMs);
+        bool isKnown = _previousEnds.TryGetValue(topic, out (TopicEnds Older, TopicEnds Newer) seen)
+            && seen.Older.Ends.Length == logs.Length;
+        if (!isKnown) seen = (now, now);
+        else if (nowMs - seen.Newer.AtMs > LagRules.RateSpanMs) seen = (seen.Newer, now);
+        _ends[topic] = seen;
+        long[] writes = [.. now.Ends.Zip(seen.Older.Ends, (end, older) => Math.Max(0, end - older))];
+        return writes.Sum() >= LagSpread.WritesMin ? writes : [.. logs.Select(log => log.End - log.Start)];
+    }
+
     /// <summary>Frees what the next round does not need.</summary>
     public PaceRound TrimForNextRound()
     {
         _logs.Clear();
         _previousRound = [];
+        _previousOfflineSinceMs = [];
+        _previousEnds = [];
         return this;
     }
 
@@ -66,6 +92,8 @@ internal sealed class PaceRound(ChronikNode node, long nowMs, PaceRound? before)
         if (!_logs.ContainsKey(partition)) _logs[partition] = RecentCommits.Of(node.Find(partition)?.View);
         return _logs[partition];
     }
+
+    private sealed record TopicEnds(long[] Ends, long AtMs);
 
     /// <param name="FirstSeenMs">When a round first saw lag at this offset.</param>
     /// <param name="MembersHash">A hash of the members' ids.</param>

@@ -1,4 +1,5 @@
 using Chronik.Admin;
+using Chronik.Gateway;
 using Chronik.Model;
 
 namespace Chronik.WebConsole;
@@ -8,9 +9,11 @@ namespace Chronik.WebConsole;
 /// <param name="progress">Null if the coordinator did not answer.</param>
 internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress? progress, PaceRound round)
 {
-    private const int PlacesOfEachKind = 2; // Picks this many stalled partitions, and this many with the largest lag.
+    private const int PlacesOfEachKind = 2; // The kinds: stalled, perhaps held by a transaction, and with the largest lag.
 
-    private readonly HashSet<TopicPartition> _assigned = [.. (roster?.Members ?? []).SelectMany(member => member.Partitions)];
+    private readonly ILookup<TopicPartition, MemberRow> _readers = (roster?.Members ?? [])
+        .SelectMany(member => member.Partitions, (member, partition) => (member, partition))
+        .ToLookup(one => one.partition, one => one.member);
     private readonly int _membersHash =
         (roster?.Members ?? []).Aggregate(0, (hash, member) => hash ^ member.Id.GetHashCode(StringComparison.Ordinal));
 
@@ -37,12 +40,46 @@ internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress
         }
 
         IEnumerable<LagPlace> largest = places.OrderByDescending(place => place.Lag);
-        IEnumerable<LagPlace> stalled = largest.Where(place => Math.Max(place.StillMs, place.WatchedMs) >= LagRules.StandstillMs);
+        IEnumerable<LagPlace> picked = StillFor(LagRules.StandstillMs).Take(PlacesOfEachKind)
+            .Union(StillFor(LagRules.TransactionMs).Except(StillFor(LagRules.StandstillMs)).Take(PlacesOfEachKind))
+            .Union(largest.Take(PlacesOfEachKind));
         return new TopicLag(topic, sum, worst, worstLag, committed)
         {
-            Places = places.Count == 0 ? null : [.. stalled.Take(PlacesOfEachKind).Union(largest.Take(PlacesOfEachKind))],
+            Places = places.Count == 0 ? null : WithReaders(topic, picked, logs),
+            Offline = OfflineOf(topic, logs),
             Jobs = JobCounts.Sum(Enumerable.Range(0, logs.Count).Select(i => progress?.JobsOf(new(topic, i)))),
         };
+
+        IEnumerable<LagPlace> StillFor(long ms) => largest.Where(place => Math.Max(place.StillMs, place.WatchedMs) >= ms);
+    }
+
+    private bool IsRead(TopicPartition partition) => _readers.Count == 0 || _readers.Contains(partition);
+
+    /// <summary>The partition that the members have been unable to read for longest; null for none.</summary>
+    private OfflinePartition? OfflineOf(string topic, IReadOnlyList<LogFigures?> logs) => Enumerable.Range(0, logs.Count)
+        .Where(i => logs[i] is null && roster?.Members.Count > 0 && IsRead(new TopicPartition(topic, i)))
+        .Select(i => new OfflinePartition(i, round.TrackOffline(new TopicPartition(topic, i)))).MaxBy(one => one.ForMs);
+
+    /// <summary>Adds what tells the causes of a lag apart.</summary>
+    private LagPlace[] WithReaders(string topic, IEnumerable<LagPlace> places, IReadOnlyList<LogFigures?> logs)
+    {
+        TopicPartition[] all = [.. Enumerable.Range(0, logs.Count).Select(i => new TopicPartition(topic, i))];
+        MemberRow?[] readers = [.. all.Select(partition => _readers[partition].FirstOrDefault())];
+        LagSpread? spread = logs.Contains(null) ? null : new LagSpread(
+            round.TrackWrites(topic, [.. logs.OfType<LogFigures>()]),
+            [.. all.Zip(logs, (partition, log) => progress?.LagOf(partition, log?.Start, log?.End) ?? 0)],
+            [.. readers.Select(reader => reader?.Id)]);
+        return
+        [
+            .. places.Select(place => readers[place.Partition] is not { } reader ? place : place with
+            {
+                Reader = ClientName.Of(reader.Client, reader.Host),
+                ReaderPartitions = reader.Partitions.Count,
+                IsHot = spread?.IsHot(place.Partition) == true,
+                IsReaderSlow = spread?.IsReaderSlow(place.Partition) == true,
+                IsBlocked = progress?.BlockingOf(all[place.Partition]) is { } job && (job.HasFailed() || 2 * job.Waiting >= place.Lag),
+            }),
+        ];
     }
 
     /// <summary>Null if the lag in this partition says nothing about the group's consumers.</summary>
@@ -51,7 +88,7 @@ internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress
         if (roster is null || progress is null || log is not { } figures) return null;
 
         // The offsets of a topic stay for a while after the members have stopped subscribing to it.
-        if (_assigned.Count > 0 && !_assigned.Contains(partition)) return null;
+        if (!IsRead(partition)) return null;
 
         // A consumer that began at the end of a quiet partition has nothing to commit there.
         long? committed = progress.Committed.TryGetValue(partition, out long offset) ? offset : null;

@@ -34,6 +34,9 @@ internal static class UnreadRecords
     /// <summary>The subject of the request between nodes.</summary>
     public const string RequestSubject = "unread";
 
+    /// <summary>In place of a producer id: no open transaction holds the position.</summary>
+    public const long NoHolder = -1;
+
     private const int ReadBytes = 8 << 10;
     private const int ReadsMax = 8; // Markers and aborted records may come first.
 
@@ -51,20 +54,48 @@ internal static class UnreadRecords
         return [.. positions.Select(position => Stopwatch.GetElapsedTime(began) < TimeMax ? Find(node, position) : null)];
     }
 
-    private static UnreadRecord? Find(ChronikNode node, ReadPosition position)
+    /// <summary>
+    /// For each position: the producer whose open transaction keeps a consumer of committed records from reading on, or
+    /// <see cref="NoHolder"/>. It is null if this node does not lead the partition, cannot read it, or if the time is up.
+    /// </summary>
+    public static long?[] HoldersOf(ChronikNode node, IReadOnlyList<ReadPosition> positions)
     {
-        if (node.Find(new TopicId(position.Topic), position.Partition)?.View is not { } view) return null;
+        long began = Stopwatch.GetTimestamp();
+        return [.. positions.Select(position => Stopwatch.GetElapsedTime(began) < TimeMax ? HolderOf(node, position) : null)];
+    }
 
+    private static long? HolderOf(ChronikNode node, ReadPosition position)
+    {
+        if (node.Find(new TopicId(position.Topic), position.Partition)?.View is not { IsLeader: true } view) return null;
+        KafkaOffset stable = view.LastStableOffset;
+        if (stable >= view.HighWatermark || position.Offset > stable.Value) return NoHolder;
+        if (position.Offset < stable.Value)
+        {
+            // Many consumers commit the offset after their last record, so markers may lie between it and the transaction.
+            if (Find(view, position.Offset, stable) is not { } before) return null;
+            if (before.Timestamp is not null) return NoHolder;
+        }
+
+        return view.Transactions.Open.MinBy(open => view.Transactions.OpenSince(open.ProducerId).Value).ProducerId;
+    }
+
+    private static UnreadRecord? Find(ChronikNode node, ReadPosition position) =>
+        node.Find(new TopicId(position.Topic), position.Partition)?.View is { } view
+            ? Find(view, position.Offset, view.HighWatermark)
+            : null;
+
+    private static UnreadRecord? Find(PartitionView view, long offset, KafkaOffset end)
+    {
         // Records before the local log's start are in the object store. The first record on the disk stands in for them: it is younger, so
         // its age is a lower bound.
-        KafkaOffset next = new(Math.Max(position.Offset, view.Log.LogStartOffset.Value));
-        if (next >= view.HighWatermark) return null;
+        KafkaOffset next = new(Math.Max(offset, view.Log.LogStartOffset.Value));
+        if (next >= end) return null;
         try
         {
             for (int i = 0; i < ReadsMax; i++)
             {
-                UnreadRecord found = Read(view, next);
-                if (found.Timestamp is not null || found.End >= view.HighWatermark.Value) return found;
+                UnreadRecord found = Read(view, next, end);
+                if (found.Timestamp is not null || found.End >= end.Value) return found;
                 next = new KafkaOffset(found.End);
             }
         }
@@ -76,9 +107,9 @@ internal static class UnreadRecords
         return null;
     }
 
-    private static UnreadRecord Read(PartitionView view, KafkaOffset from)
+    private static UnreadRecord Read(PartitionView view, KafkaOffset from, KafkaOffset end)
     {
-        BufferSlice batches = view.Log.ReadBatches(from, view.HighWatermark, ReadBytes);
+        BufferSlice batches = view.Log.ReadBatches(from, end, ReadBytes);
         if (batches.Length == 0) return new UnreadRecord(null, from.Value);
         try
         {

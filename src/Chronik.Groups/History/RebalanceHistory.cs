@@ -1,0 +1,82 @@
+namespace Chronik.Groups;
+
+/// <summary>The last rebalances of one group. Tells a storm from a deployment.</summary>
+/// <remarks>
+/// The number of rebalances cannot tell them apart, and neither can names: all members may share one client id and one host. So a new
+/// member inherits the count of the member that it replaces. A deployment replaces each member once, and leaves every count at 1. In a
+/// storm, the replacement is replaced again and again.
+/// </remarks>
+internal sealed class RebalanceHistory(string groupId)
+{
+    /// <summary>This many are described, and are kept however old they are.</summary>
+    public const int ShownMax = 20;
+
+    /// <summary>Enough to follow 100 members that leave and come back together.</summary>
+    public const int KeptMax = 256;
+
+    /// <summary>From this many repeats on, the group is in a storm.</summary>
+    public const int StormRepeats = 5;
+
+    /// <summary>A member that causes nothing for this long starts anew. Longer than the default of max.poll.interval.ms.</summary>
+    public const long RecentMs = 6 * 60_000;
+
+    private const long ReturnMs = 45_000; // A member that joins later replaces nobody. So a job that runs each minute is no storm.
+    private const long CalmMinMs = 60_000;
+    private const int Overhead = 200;
+
+    private readonly List<RebalanceEvent> _events = [];
+
+    public string GroupId => groupId;
+
+    public long Bytes { get; private set; } = Overhead;
+
+    public IEnumerable<RebalanceEvent> NewestFirst => Enumerable.Range(1, _events.Count).Select(back => _events[^back]);
+
+    public IEnumerable<RebalanceEvent> Recent(long nowMs) => NewestFirst.TakeWhile(one => nowMs - one.AtMs < RecentMs);
+
+    /// <summary>Returns the event with its repeats.</summary>
+    public RebalanceEvent Add(RebalanceEvent change, long nowMs)
+    {
+        RebalanceEvent? earlier = PredecessorOf(change, nowMs);
+        int repeats = earlier is null ? 0 : earlier.Repeats + (change.IsDeparture ? 0 : 1);
+        change = change with { AtMs = nowMs, Repeats = repeats, SinceMs = earlier?.SinceMs ?? nowMs };
+        if (earlier is { IsDeparture: true }) earlier.IsReplaced = true;
+        _events.Add(change);
+        Bytes += change.Bytes;
+        while (_events.Count > KeptMax || (_events.Count > ShownMax && nowMs - _events[0].AtMs >= RecentMs))
+        {
+            Bytes -= _events[0].Bytes;
+            _events.RemoveAt(0);
+        }
+
+        return change;
+    }
+
+    /// <summary>The last event of the client that causes most of a storm; null if there is no storm.</summary>
+    public RebalanceEvent? Storm(long nowMs) => Recent(nowMs).Where(one => IsStorming(one, nowMs))
+        .GroupBy(one => (one.ClientId, one.Host)).MaxBy(ofClient => ofClient.Count())?.First();
+
+    /// <summary>A storm is over when two of its rounds have failed to come.</summary>
+    private static bool IsStorming(RebalanceEvent change, long nowMs) =>
+        change.Repeats >= StormRepeats && nowMs - change.AtMs < Math.Max(CalmMinMs, 2 * (change.AtMs - change.SinceMs) / change.Repeats);
+
+    private RebalanceEvent? PredecessorOf(RebalanceEvent change, long nowMs)
+    {
+        if (change.MemberId.Length == 0) return null;
+        if (change.Cause == RebalanceCause.Joined) return DepartureBefore(change, nowMs);
+
+        // With a cooperative assignor, members join again to finish the rebalance that another member has begun.
+        if (change.Cause == RebalanceCause.JoinedAgain)
+            return Recent(nowMs).FirstOrDefault() is { } last && last.MemberId == change.MemberId ? last : null;
+        return Recent(nowMs).FirstOrDefault(one => one.MemberId == change.MemberId);
+    }
+
+    /// <summary>A restart may change the client id or the host, so one of them is enough. The closest match wins, then the newest.</summary>
+    private RebalanceEvent? DepartureBefore(RebalanceEvent join, long nowMs)
+    {
+        return NewestFirst.TakeWhile(one => nowMs - one.AtMs < ReturnMs)
+            .Where(one => one is { IsDeparture: true, IsReplaced: false } && Likeness(one) > 0).MaxBy(Likeness);
+
+        int Likeness(RebalanceEvent left) => (left.ClientId == join.ClientId ? 2 : 0) + (left.Host == join.Host ? 1 : 0);
+    }
+}
