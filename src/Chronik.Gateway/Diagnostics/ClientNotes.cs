@@ -1,4 +1,3 @@
-using Chronik.Gateway.Network;
 using Chronik.Model;
 
 namespace Chronik.Gateway;
@@ -23,15 +22,13 @@ internal sealed class ClientNotes
     public IReadOnlyList<ClientName> Throttled =>
         [.. _throttledUntilMs.All().Where(one => one.Value > Environment.TickCount64).Select(one => one.Key).Distinct()];
 
-    public void NoteThrottledFetch(Request request, long pauseMs) =>
-        _throttledUntilMs.Set(NameOf(request), Environment.TickCount64 + pauseMs + ThrottledForMs);
+    public void NoteThrottledFetch(ClientName client, long pauseMs) =>
+        _throttledUntilMs.Set(client, Environment.TickCount64 + pauseMs + ThrottledForMs);
 
-    public void NoteTransactionalProducer(long producerId, Request request) => _producers.Set(producerId, NameOf(request));
+    public void NoteTransactionalProducer(long producerId, ClientName client) => _producers.Set(producerId, client);
 
     /// <summary>Null if the producer has not talked to a transaction coordinator on this node lately.</summary>
     public ClientName? ClientOf(long producerId) => _producers.TryGet(producerId, out ClientName client) ? client : null;
-
-    private static ClientName NameOf(Request request) => ClientName.Of(request.ClientId, request.Connection.ClientHost);
 
     /// <summary>Keeps at least the entries that were set last, and at most twice as many.</summary>
     private sealed class Newest<TKey, TValue>(int kept)

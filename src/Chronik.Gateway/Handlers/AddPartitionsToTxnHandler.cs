@@ -59,8 +59,9 @@ internal sealed class AddPartitionsToTxnHandler(GatewayServices services)
             }
 
             // The producer may have got its id from an earlier coordinator.
+            ClientName client = ClientName.Of(request.ClientId, request.Connection.ClientHost);
             if (single.TopicResults is [{ ResultsByPartition: [{ PartitionErrorCode: 0 }, ..] }, ..])
-                Services.Metrics.Notes.NoteTransactionalProducer(body.V3AndBelowProducerId, request);
+                Services.Metrics.Notes.NoteTransactionalProducer(body.V3AndBelowProducerId, client);
             return new() { ResultsByTopicV3AndBelow = single.TopicResults };
         }
 

@@ -83,7 +83,8 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
         IResponseMessage? answer = await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, body, request.Version)
             .ConfigureAwait(false);
         if (answer is not InitProducerIdResponse response) return Refused(KafkaError.NotCoordinator);
-        if (response.ErrorCode == 0) Services.Metrics.Notes.NoteTransactionalProducer(response.ProducerId, request);
+        ClientName client = ClientName.Of(request.ClientId, request.Connection.ClientHost);
+        if (response.ErrorCode == 0) Services.Metrics.Notes.NoteTransactionalProducer(response.ProducerId, client);
         response.ErrorCode = (short)TransactionResponses.ForClient(
             (KafkaError)response.ErrorCode, request.Version, FirstVersionWithProducerFenced);
         return response;

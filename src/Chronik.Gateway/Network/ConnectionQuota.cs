@@ -72,7 +72,8 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
         if (request.Response is IThrottledResponse answer) answer.ThrottleTimeMs = (int)Math.Min(pause, int.MaxValue);
         connection.Pause(TimeSpan.FromMilliseconds(pause));
         connection.Services.Metrics.CountThrottle("quota");
-        if (request.Api is ApiKey.Fetch or ApiKey.ShareFetch) connection.Services.Metrics.Notes.NoteThrottledFetch(request, pause);
+        if (request.Api is ApiKey.Fetch or ApiKey.ShareFetch)
+            connection.Services.Metrics.Notes.NoteThrottledFetch(ClientName.Of(request.ClientId, connection.ClientHost), pause);
     }
 
     /// <summary>Counts work that another thread has done for a request. The next answer names the pause. Any thread.</summary>

@@ -71,7 +71,7 @@ internal sealed class RebalanceHistory(string groupId)
         return Recent(nowMs).FirstOrDefault(one => one.MemberId == change.MemberId);
     }
 
-    /// <summary>A restart may change the client id or the host, so one of them is enough. The closest match wins, then the newest.</summary>
+    /// <summary>A restart may change the client id or the host, so one is enough. The closest match wins, then the newest.</summary>
     private RebalanceEvent? DepartureBefore(RebalanceEvent join, long nowMs)
     {
         return NewestFirst.TakeWhile(one => nowMs - one.AtMs < ReturnMs)

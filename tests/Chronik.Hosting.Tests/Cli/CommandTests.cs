@@ -125,6 +125,8 @@ public sealed class CommandTests(BrokerFixture chronik) : IClassFixture<BrokerFi
             async () => (await chronik.RunAsync("group describe crowd", isPerson: true)).Output, // Fails until the first member has joined.
             text => text.Contains("narrow-0", StringComparison.Ordinal) && text.Contains("no partition", StringComparison.Ordinal));
         Assert.Matches(@"(?m)^MEMBER +READS$", shown);
+        Assert.Matches(@"(?m)^REBALANCED +CAUSE +CLIENT +HOST +MEMBER +REASON\r?\n\d+ s ago +joined ", shown);
+        Assert.Contains("\"cause\":\"joined\"", await chronik.OutputAsync("group describe crowd --json"));
         Assert.Contains(
             "\"partitions\":[{\"topic\":\"narrow\",\"partition\":0}]", await chronik.OutputAsync("group describe crowd --json"));
         await stop.CancelAsync();

@@ -45,6 +45,7 @@ internal static class MetricTable
         ["chronik.readindex.timeouts"] = ("tests/Chronik.Broker.Tests/PartitionMetersTests.cs", "chronik.readindex."),
         ["chronik.wal.referenced"] = ("tests/Chronik.EndToEnd.Tests/Standalone/KillTests.cs", "chronik_wal_referenced_bytes_total"),
         ["chronik.wal.bound"] = ("tests/Chronik.Server.Tests/WalBoundTests.cs", "chronik_wal_bound_bytes"),
+        ["chronik.transactions.oldest.age"] = ("tests/Chronik.Server.Tests/Api/LagCauseTests.cs", "chronik_transactions_oldest_age"),
         ["chronik.wal.throttle.time"] = ("tests/Chronik.Unit.Tests/Storage/WalThrottleTests.cs", "chronik.wal.throttle.time"),
         ["chronik.partition.damage.found"] = ("tests/Chronik.Server.Tests/LostSectorTests.cs", "chronik_partition_damage_found_total"),
         ["chronik.partition.damaged"] = ("tests/Chronik.Server.Tests/LostSectorTests.cs", "chronik_partition_damaged"),

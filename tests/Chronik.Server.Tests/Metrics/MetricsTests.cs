@@ -270,7 +270,7 @@ public sealed class MetricsTests
               a pause of {GroupLags.ValidFor.TotalMinutes} minutes.
             - **A node exports at most {GroupSeries.PairsMax} pairs** of a group and a topic: first those with recent drops, then
               those that have stalled for {LagRules.StandstillMs / 1000} s, then those with the most records.
-              The [console](console.md#groups) shows all.
+              The [console](console.md#groups) shows all. The metrics of rebalances have at most as many groups.
             - **An unknown value has no series**, for example while a partition has no leader. A topic that the members no longer read
               has only a lag in records. [Delete its offsets](groups.md#lag) to remove that.
             - **With ACLs**, the caller needs [Describe on the group and on the topic](security-reference.md#http-port).

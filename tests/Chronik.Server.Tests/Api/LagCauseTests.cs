@@ -1,0 +1,189 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Chronik.Broker;
+using Chronik.Client;
+using Chronik.Metadata;
+using Chronik.Server.Tests.Metrics;
+using Chronik.WebConsole;
+using Confluent.Kafka;
+using Microsoft.Extensions.Time.Testing;
+using static Chronik.Server.Tests.Api.ConsoleBroker;
+
+namespace Chronik.Server.Tests.Api;
+
+/// <summary>Each cause of a lag, staged on a real broker. A fake clock stands in for the waiting.</summary>
+[Collection(nameof(ConsoleBroker))]
+public sealed class LagCauseTests(ConsoleBroker broker)
+{
+    private static long HourAgo => DateTimeOffset.UtcNow.AddHours(-1).ToUnixTimeMilliseconds();
+
+    [Fact]
+    public async Task A_storm_needs_attention_without_lag_and_names_its_client()
+    {
+        await broker.CreateAsync("stormy");
+        using KafkaCluster kafka = Connect(broker.Host);
+        for (int i = 0; i < 7; i++)
+        {
+            GroupMember member = new(kafka, "storms", "stormy", instance: null);
+            await member.JoinAsync();
+            await member.CommitAsync([new(0, 0)]);
+            await member.LeaveAsync();
+        }
+
+        GroupReport group = Assert.Single((await new Watch(broker.Host, "storms").PageAsync()).Attention!.Worst);
+        Assert.Equal((LagCondition.Rebalancing, 0), (group.Condition, group.Lag));
+        Assert.Matches("^The client chronik-console at .* has made it rebalance 6 times in a row. Last cause: left", group.Reason);
+        JsonElement page = await broker.Api.GetAsync("groups/storms");
+        Assert.Equal("Rebalancing left joined", page.Texts("condition", "rebalances.0.cause", "rebalances.1.cause"));
+        Assert.StartsWith("The group rebalances again and again.", page.Text("findings.0.text"));
+        await Eventually.GetAsync(
+            () => Scrape.OfAsync(broker.Host), scrape => scrape.Text.Contains("""chronik_group_rebalance_repeats{group="storms"} 6"""));
+        await broker.Api.CallAsync("DELETE", "groups/storms");
+    }
+
+    [Fact]
+    public async Task An_open_transaction_is_named_only_if_the_group_waits_at_it_and_the_caller_may_see_it()
+    {
+        await broker.CreateAsync("refunds");
+        ProducerConfig config = new()
+        {
+            BootstrapServers = $"{broker.Host.KafkaEndpoints[0]}",
+            TransactionalId = "refund-job",
+            ClientId = "refunder",
+        };
+        using IProducer<string, string> producer = new ProducerBuilder<string, string>(config).SetLogHandler((_, _) => { }).Build();
+        producer.InitTransactions(Eventually.Timeout);
+        producer.BeginTransaction();
+        await producer.ProduceAsync("refunds", new Message<string, string> { Value = "done" });
+        producer.CommitTransaction();
+        producer.BeginTransaction();
+        await producer.ProduceAsync("refunds", new Message<string, string> { Value = "open" });
+        using KafkaCluster kafka = Connect(broker.Host);
+        GroupMember member = new(kafka, "ledger", "refunds", instance: null);
+        await member.JoinAsync();
+        await member.CommitAsync([new(0, 0)]);
+        Watch watch = new(broker.Host, "ledger");
+        watch.Time.Advance(TimeSpan.FromSeconds(100));
+        Assert.StartsWith("A consumer may hang", (await watch.RowAsync()).Advice);
+
+        await member.CommitAsync([new(0, 1)]); // The marker of the first transaction is next.
+        watch = new(broker.Host, "ledger");
+        Assert.Null((await watch.PageAsync()).Attention);
+        watch.Time.Advance(TimeSpan.FromSeconds(50));
+        GroupReport held = Assert.Single((await watch.PageAsync()).Attention!.Worst);
+        Assert.StartsWith("The transaction refund-job of the client refunder at 127.0.0.1 has been open for ", held.Reason);
+        Assert.Equal((LagCondition.Stuck, "chronik transaction list"), (held.Condition, held.Command));
+        Assert.StartsWith("A transaction has been open for ", (await watch.PageAsync(seesTransactions: false)).Rows[0].Reason);
+        await Eventually.GetAsync(
+            () => Scrape.OfAsync(broker.Host), scrape => Regex.IsMatch(scrape.Text, "chronik_transactions_oldest_age_seconds{.*} [1-9]"));
+
+        producer.AbortTransaction();
+        await Eventually.GetAsync(() => watch.PageAsync(), page => page.Attention is null);
+        await member.LeaveAsync();
+        await broker.Api.CallAsync("DELETE", "groups/ledger");
+    }
+
+    [Theory]
+    [InlineData("hot", 100, "This partition is hot: it gets far more records than the others.")]
+    [InlineData("even", 1000, "reads it, and is slower than the other members.")]
+    public async Task A_hot_partition_is_told_from_a_slow_member(string name, int othersRecords, string cause)
+    {
+        name = $"spread-{name}";
+        await broker.CreateAsync(name, partitions: 2);
+        await WriteAsync(broker.Host, name, 0, Enumerable.Repeat(Record("k", "v", HourAgo), 1000));
+        await WriteAsync(broker.Host, name, 1, Enumerable.Repeat(Record("k", "v", HourAgo), othersRecords));
+        using KafkaCluster kafka = Connect(broker.Host);
+        using KafkaCluster other = Connect(broker.Host);
+        GroupMember first = new(kafka, name, name, instance: null);
+        GroupMember second = new(other, name, name, instance: null);
+        await first.JoinAsync();
+        Task joining = second.JoinAsync();
+        await Eventually.GetAsync(first.HeartbeatAsync, isStable => !isStable);
+        await Task.WhenAll(first.JoinAsync(), joining);
+        await first.CommitAsync([new(0, 1), new(1, othersRecords)]);
+        Watch watch = new(broker.Host, name);
+        await watch.RowAsync();
+        watch.Time.Advance(TimeSpan.FromSeconds(15));
+        await first.CommitAsync([new(0, 2)]);
+        GroupReport group = await watch.RowAsync();
+        Assert.EndsWith(cause, group.Reason);
+        Assert.DoesNotContain("Add members", group.Advice);
+        await first.LeaveAsync();
+        await second.LeaveAsync();
+        await broker.Api.CallAsync("DELETE", $"groups/{name}");
+    }
+
+    [Fact]
+    public async Task A_quota_is_named_instead_of_the_member()
+    {
+        await broker.CreateAsync("rationed");
+        await broker.WriteAsync("rationed", Record("k", new string('v', 20_000), HourAgo));
+        await broker.Api.CallAsync("PATCH", "quotas", new { clientId = "rationed", limits = new { consumer_byte_rate = "100" } });
+        ConsumerConfig config = new()
+        {
+            BootstrapServers = $"{broker.Host.KafkaEndpoints[0]}",
+            GroupId = "rationed",
+            ClientId = "rationed",
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+            EnableAutoCommit = false,
+        };
+        using (IConsumer<string, string> consumer = new ConsumerBuilder<string, string>(config).SetLogHandler((_, _) => { }).Build())
+        {
+            consumer.Subscribe("rationed");
+            Assert.NotNull(consumer.Consume(Eventually.Timeout));
+            Watch watch = new(broker.Host, "rationed");
+            await watch.RowAsync();
+            watch.Time.Advance(TimeSpan.FromSeconds(100));
+            GroupReport group = await watch.RowAsync();
+            Assert.EndsWith("A quota throttles the client rationed at 127.0.0.1.", group.Reason);
+            Assert.Equal("chronik quota list", group.Command);
+            consumer.Close();
+        }
+
+        await broker.Api.CallAsync("PATCH", "quotas", new { clientId = "rationed", limits = new { consumer_byte_rate = (string?)null } });
+        await broker.Api.CallAsync("DELETE", "groups/rationed");
+    }
+
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task A_partition_that_stays_offline_is_named()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(3, ("chronik.broker.offsets.topic.num.partitions", "1"));
+        await TestCluster.CreateTopicAsync(cluster[1].Node!, "single", partitions: 3, replicas: 1);
+        using KafkaCluster kafka = Connect(cluster[1]);
+        await new GroupMember(kafka, "waits", "single", instance: null).JoinAsync();
+        int coordinator = (await new Watch(cluster[1], "waits").RowAsync()).Coordinator;
+        await cluster.StopAsync(coordinator == 3 ? 2 : 3);
+        Watch watch = new(cluster[coordinator], "waits");
+        Assert.Null((await watch.PageAsync()).Attention);
+        watch.Time.Advance(TimeSpan.FromSeconds(30));
+        GroupReport group = Assert.Single((await watch.PageAsync()).Attention!.Worst);
+        Assert.Matches("^single-. has had no leader that answers for 30 s.$", group.Reason);
+    }
+
+    /// <summary>Looks at one group as the console does, with a clock of its own.</summary>
+    private sealed class Watch
+    {
+        private readonly ClusterGroups _groups;
+        private readonly string _group;
+
+        public Watch(ChronikHost host, string group)
+        {
+            _group = group;
+            ChronikNode node = host.Console!.Api.Node;
+            _groups = new ClusterGroups(node, new NodeGroups(node, Time), Time);
+        }
+
+        public FakeTimeProvider Time { get; } = new(DateTimeOffset.UtcNow);
+
+        public async Task<GroupReport> RowAsync() => (await PageAsync()).Rows[0];
+
+        public Task<GroupPage> PageAsync(bool seesTransactions = true)
+        {
+            _groups.Forget();
+            return _groups.PageAsync(
+                new ListQuery(_group, "condition", 0, 5), topic: null,
+                (type, _) => seesTransactions || type is AclResourceType.Group or AclResourceType.Topic);
+        }
+    }
+}
