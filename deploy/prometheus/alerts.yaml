@@ -317,3 +317,49 @@ groups:
         annotations:
           summary: 'Records have failed and become dead letters; chronik cluster status names the groups'
           runbook: docs/troubleshooting.md#a-group-has-dead-letters
+
+      # An election or a restart causes these errors for seconds. The least rate keeps one retrying client of an idle cluster out.
+      - alert: ChronikClientErrors
+        expr: >-
+          sum by (job, api, error) (rate(chronik_gateway_partition_results_total{
+            error=~"NotLeaderOrFollower|LeaderNotAvailable|NotEnoughReplicas.*|RequestTimedOut|KafkaStorageError|UnknownServerError"
+          }[1m])) > 0.2
+          > on (job, api) group_left 0.05 * sum by (job, api) (rate(chronik_gateway_partition_results_total[1m]))
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: 'Clients get {{ $labels.error }} in {{ $labels.api }}'
+          runbook: docs/troubleshooting.md#clients-get-errors
+
+      - alert: ChronikClientsRefused
+        expr: >-
+          sum by (job, api, error) (rate(chronik_gateway_partition_results_total{
+            error!~"None|NotLeaderOrFollower|LeaderNotAvailable|NotEnoughReplicas.*|RequestTimedOut|KafkaStorageError|UnknownServerError"
+          }[5m])) > 0.2
+          > on (job, api) group_left 0.05 * sum by (job, api) (rate(chronik_gateway_partition_results_total[5m]))
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'Clients get {{ $labels.error }} in {{ $labels.api }}; chronik client list names them'
+          runbook: docs/troubleshooting.md#clients-get-errors
+
+      - alert: ChronikProduceSlow
+        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(chronik_gateway_latency_seconds_bucket{api="Produce"}[1m]))) > 1
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: 'On {{ $labels.instance }}, the slowest 1 % of the writes take {{ $value | humanizeDuration }}'
+          runbook: docs/troubleshooting.md#writes-are-slow
+
+      # A demoted or drained node leads nothing. A topic that falls silent looks the same, so this does not page.
+      - alert: ChronikNodeWithoutWrites
+        expr: >-
+          rate(chronik_gateway_requests_total{api="Produce"}[2m]) == 0
+          and rate(chronik_gateway_requests_total{api="Produce"}[1h]) > 1
+          and on (job, instance) chronik_raft_leader_count > 0
+          and on (job) count by (job) (rate(chronik_gateway_requests_total{api="Produce"}[2m]) > 1) > 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: '{{ $labels.instance }} gets no more writes, and the other nodes do: clients may not reach it'
+          runbook: docs/troubleshooting.md#clients-cannot-reach-one-node

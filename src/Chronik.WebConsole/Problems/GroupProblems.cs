@@ -13,7 +13,8 @@ internal static class GroupProblems
         string name = group.Id.Length > 0 ? group.Id : "(empty id)";
         return new(
             ProblemKinds.Group, $"group {name}", group.Condition == LagCondition.Stuck ? Problem.Bad : Problem.Warn,
-            $"The group {name} is {StateOf(group)}. {group.Reason}", ShellCommand.LineWithName(["group", "describe"], group.Id))
+            $"The group {name} is {StateOf(group)}. {group.Reason}",
+            group.Command ?? ShellCommand.LineWithName(["group", "describe"], group.Id))
         {
             Advice = group.Advice,
             Page = Problem.PageOf("groups", group.Id),

@@ -62,9 +62,10 @@ public sealed class OnCallTests(Browser browser, ITestOutputHelper output) : IAs
 
         await tab.GoAsync("#/clients");
         await tab.UntilAsync("() => document.querySelector('main tbody tr')?.innerText.includes('tracker-9') ?? false");
-        Assert.Equal(["clicks"], await prometheus.QueryAsync("topk(1, sum by (topic) (rate(TOPIC_BYTES[20s])))", "topic"));
+        const string Busiest = "topk(1, sum by (topic) (rate(chronik_topic_received_bytes_total[20s])))";
+        Assert.Equal(["clicks"], await prometheus.QueryAsync(Busiest, "topic"));
         await Eventually.GetAsync(
-            () => prometheus.QueryAsync("ALERTS", "alertname", "group"), alerts => alerts is ["REBALANCE_ALERT shipping"]);
+            () => prometheus.QueryAsync("ALERTS", "alertname", "group"), alerts => alerts is ["ChronikGroupRebalancing shipping"]);
     }
 
     [OnCallFact]
