@@ -125,6 +125,7 @@ public sealed class GroupCoordinator : Coordinator
         bool isFirst = _table.Topics is null;
         _table.Topics = topics;
         if (isFirst) _log.ResumeImages();
+        else _table.TopicsChangedAtMs = _table.Now;
     });
 
     /// <summary>The leaders of partitions have answered a <see cref="ShareOrder"/>.</summary>

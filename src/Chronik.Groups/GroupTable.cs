@@ -40,6 +40,9 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     /// <summary>The topics of the cluster; null until the coordinator has received them.</summary>
     public ITopicCatalogue? Topics { get; set; }
 
+    /// <summary>When <see cref="Topics"/> last replaced earlier ones.</summary>
+    public long TopicsChangedAtMs { get; set; } = long.MinValue;
+
     public TimerQueue<GroupTimerKey> Timers { get; } = new();
 
     /// <summary>Requests to the leaders of partitions that share groups read.</summary>

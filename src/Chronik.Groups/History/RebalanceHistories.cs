@@ -9,6 +9,9 @@ namespace Chronik.Groups;
 /// </summary>
 internal sealed class RebalanceHistories(GroupTable table)
 {
+    /// <summary>Other coordinators of the node may have used up the room. A storm here must still keep its count.</summary>
+    private const int KeptMin = 8;
+
     private readonly Dictionary<string, LinkedListNode<RebalanceHistory>> _byGroup = [];
     private readonly LinkedList<RebalanceHistory> _calmestFirst = [];
 
@@ -20,10 +23,10 @@ internal sealed class RebalanceHistories(GroupTable table)
         RebalanceEvent clean = new(
             change.Cause, ClientText.Clean(change.MemberId), ClientText.Clean(change.ClientId), change.Host.TrimStart('/'),
             string.IsNullOrEmpty(change.Reason) ? null : ClientText.Clean(change.Reason));
-        table.Effects.Rebalances.Add((groupId, history.Add(clean, table.Now)));
+        table.Effects.Rebalances.Add((groupId, history.Add(clean, table.Now, table.TopicsChangedAtMs)));
         _byGroup[groupId] = _calmestFirst.AddLast(history);
         Memory.AddRebalances(history.Bytes);
-        while (Memory.HasTooManyRebalances && _calmestFirst.Count > 1) Remove(_calmestFirst.First!.Value.GroupId);
+        while (Memory.HasTooManyRebalances && _calmestFirst.Count > KeptMin) Remove(_calmestFirst.First!.Value.GroupId);
     }
 
     public RebalanceHistory? Remove(string groupId)

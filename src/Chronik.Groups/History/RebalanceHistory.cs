@@ -35,10 +35,13 @@ internal sealed class RebalanceHistory(string groupId)
     public IEnumerable<RebalanceEvent> Recent(long nowMs) => NewestFirst.TakeWhile(one => nowMs - one.AtMs < RecentMs);
 
     /// <summary>Returns the event with its repeats.</summary>
-    public RebalanceEvent Add(RebalanceEvent change, long nowMs)
+    /// <param name="topicsChangedAtMs">A member that asks for a rebalance after new topics or partitions only does its job.</param>
+    public RebalanceEvent Add(RebalanceEvent change, long nowMs, long topicsChangedAtMs = long.MinValue)
     {
         RebalanceEvent? earlier = PredecessorOf(change, nowMs);
-        int repeats = earlier is null ? 0 : earlier.Repeats + (change.IsDeparture ? 0 : 1);
+        bool followsTopics =
+            change.Cause is RebalanceCause.SubscriptionChanged or RebalanceCause.JoinedAgain && topicsChangedAtMs >= earlier?.AtMs;
+        int repeats = earlier is null ? 0 : earlier.Repeats + (change.IsDeparture || followsTopics ? 0 : 1);
         change = change with { AtMs = nowMs, Repeats = repeats, SinceMs = earlier?.SinceMs ?? nowMs };
         if (earlier is { IsDeparture: true }) earlier.IsReplaced = true;
         _events.Add(change);

@@ -84,14 +84,14 @@ public sealed class LagCauseTests(ConsoleBroker broker)
     }
 
     [Theory]
-    [InlineData("hot", 100, "This partition is hot: it gets far more records than the others.")]
-    [InlineData("even", 1000, "reads it, and is slower than the other members.")]
-    public async Task A_hot_partition_is_told_from_a_slow_member(string name, int othersRecords, string cause)
+    [InlineData("hot", 1000, 100, "This partition is hot: it gets far more records than the others.")]
+    [InlineData("even", 1000, 1000, "reads it, and is slower than the other members.")]
+    [InlineData("quiet", 1, 1, "waiting in spread-quiet-0.")] // Old records tell nothing about today's writes.
+    public async Task A_hot_partition_is_told_from_a_slow_member(string name, int records, int othersRecords, string cause)
     {
         name = $"spread-{name}";
         await broker.CreateAsync(name, partitions: 2);
         await WriteAsync(broker.Host, name, 0, Enumerable.Repeat(Record("k", "v", HourAgo), 1000));
-        await WriteAsync(broker.Host, name, 1, Enumerable.Repeat(Record("k", "v", HourAgo), othersRecords));
         using KafkaCluster kafka = Connect(broker.Host);
         using KafkaCluster other = Connect(broker.Host);
         GroupMember first = new(kafka, name, name, instance: null);
@@ -100,11 +100,13 @@ public sealed class LagCauseTests(ConsoleBroker broker)
         Task joining = second.JoinAsync();
         await Eventually.GetAsync(first.HeartbeatAsync, isStable => !isStable);
         await Task.WhenAll(first.JoinAsync(), joining);
-        await first.CommitAsync([new(0, 1), new(1, othersRecords)]);
+        await first.CommitAsync([new(0, 1), new(1, 0)]);
         Watch watch = new(broker.Host, name);
         await watch.RowAsync();
+        await WriteAsync(broker.Host, name, 0, Enumerable.Repeat(Record("k", "v"), records));
+        await WriteAsync(broker.Host, name, 1, Enumerable.Repeat(Record("k", "v"), othersRecords));
         watch.Time.Advance(TimeSpan.FromSeconds(15));
-        await first.CommitAsync([new(0, 2)]);
+        await first.CommitAsync([new(0, 2), new(1, othersRecords)]);
         GroupReport group = await watch.RowAsync();
         Assert.EndsWith(cause, group.Reason);
         Assert.DoesNotContain("Add members", group.Advice);

@@ -64,8 +64,12 @@ public sealed class OnCallTests(Browser browser, ITestOutputHelper output) : IAs
         await tab.UntilAsync("() => document.querySelector('main tbody tr')?.innerText.includes('tracker-9') ?? false");
         const string Busiest = "topk(1, sum by (topic) (rate(chronik_topic_received_bytes_total[20s])))";
         Assert.Equal(["clicks"], await prometheus.QueryAsync(Busiest, "topic"));
+
+        // Alerts about the machine, such as its disk, may be pending.
+        const string Named = """ALERTS{group!=""} or ALERTS{alertstate="firing"}""";
         await Eventually.GetAsync(
-            () => prometheus.QueryAsync("ALERTS", "alertname", "group"), alerts => alerts is ["ChronikGroupRebalancing shipping"]);
+            async () => string.Join(", ", await prometheus.QueryAsync(Named, "alertname", "group")),
+            alerts => alerts == "ChronikGroupRebalancing shipping");
     }
 
     [OnCallFact]

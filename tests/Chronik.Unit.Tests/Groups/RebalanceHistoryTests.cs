@@ -136,6 +136,16 @@ public class RebalanceHistoryTests
         Assert.Equal(RebalanceHistory.KeptMax, _history.NewestFirst.Count());
     }
 
+    [Theory]
+    [InlineData(RebalanceCause.SubscriptionChanged)]
+    [InlineData(RebalanceCause.JoinedAgain)]
+    public void A_member_that_follows_new_topics_is_no_storm(string cause)
+    {
+        for (_nowMs = 0; _nowMs < 100_000; _nowMs += 3_000)
+            _history.Add(new RebalanceEvent(cause, "m", "app", "h"), _nowMs, topicsChangedAtMs: _nowMs - 1_000);
+        Assert.Null(_history.Storm(_nowMs));
+    }
+
     private RebalanceEvent Add(string cause, string member, string client = "app", string host = "h", long pauseMs = 3_000)
     {
         _nowMs += pauseMs;

@@ -44,9 +44,8 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
         LagVerdict? worst = VerdictsOf(group, holds).Concat(offline)
             .MaxBy(verdict => (verdict.Condition, IsBeyondMembers(verdict), verdict.AgeMs ?? 0, verdict.Place.Lag));
         if (group.Storm is { } storm && (worst is null || !IsBeyondMembers(worst))) return LagVerdict.OfStorm(storm);
-        if (worst?.Transaction is not { Id: { } id } open) return worst;
-        bool maySee = sees(AclResourceType.TransactionalId, id) || sees(AclResourceType.Cluster, AclRule.ClusterName);
-        return maySee ? worst : worst with { Transaction = open with { Id = null, Client = null } };
+        if (worst?.Transaction is not { Id: { } id } open || sees(AclResourceType.Cluster, AclRule.ClusterName)) return worst;
+        return worst with { Transaction = open with { Id = sees(AclResourceType.TransactionalId, id) ? id : null, Client = null } };
 
         // Such a cause may make members fail, too. So it comes before what the members do.
         static bool IsBeyondMembers(LagVerdict verdict) =>

@@ -15,13 +15,17 @@ internal sealed class PaceRound(ChronikNode node, long nowMs, PaceRound? before)
 {
     private const long PauseMs = 20_000;
 
+    /// <summary>After a longer time without a round, a partition may have had a leader in between. Most scrapes come sooner.</summary>
+    private const long OfflineGapMs = 120_000;
+
     private readonly Dictionary<(string Group, TopicPartition Partition), Observation> _thisRound = [];
     private readonly Dictionary<TopicPartition, RecentCommits> _logs = [];
     private readonly Dictionary<TopicPartition, long> _offlineSinceMs = [];
     private readonly Dictionary<string, (TopicEnds Older, TopicEnds Newer)> _ends = [];
     private readonly bool _isAfterPause = before is null || nowMs - before.NowMs > PauseMs;
     private Dictionary<(string Group, TopicPartition Partition), Observation> _previousRound = before?._thisRound ?? [];
-    private Dictionary<TopicPartition, long> _previousOfflineSinceMs = before?._offlineSinceMs ?? [];
+    private Dictionary<TopicPartition, long> _previousOfflineSinceMs =
+        before is not null && nowMs - before.NowMs <= OfflineGapMs ? before._offlineSinceMs : [];
     private Dictionary<string, (TopicEnds Older, TopicEnds Newer)> _previousEnds = before?._ends ?? [];
 
     private long NowMs => nowMs;
@@ -63,8 +67,8 @@ internal sealed class PaceRound(ChronikNode node, long nowMs, PaceRound? before)
         return nowMs - _offlineSinceMs[partition];
     }
 
-    /// <summary>The records that each partition has got in the last minute or two. If these are few: the records that it has.</summary>
-    public long[] TrackWrites(string topic, LogFigures[] logs)
+    /// <summary>The records that each partition has got in the last minute or two, and that time.</summary>
+    public (long[] Writes, long SpanMs) TrackWrites(string topic, LogFigures[] logs)
     {
         TopicEnds now = new([.. logs.Select(log => log.End)], nowMs);
         bool isKnown = _previousEnds.TryGetValue(topic, out (TopicEnds Older, TopicEnds Newer) seen)
@@ -72,8 +76,7 @@ internal sealed class PaceRound(ChronikNode node, long nowMs, PaceRound? before)
         if (!isKnown) seen = (now, now);
         else if (nowMs - seen.Newer.AtMs > LagRules.RateSpanMs) seen = (seen.Newer, now);
         _ends[topic] = seen;
-        long[] writes = [.. now.Ends.Zip(seen.Older.Ends, (end, older) => Math.Max(0, end - older))];
-        return writes.Sum() >= LagSpread.WritesMin ? writes : [.. logs.Select(log => log.End - log.Start)];
+        return ([.. now.Ends.Zip(seen.Older.Ends, (end, older) => Math.Max(0, end - older))], nowMs - seen.Older.AtMs);
     }
 
     /// <summary>Frees what the next round does not need.</summary>

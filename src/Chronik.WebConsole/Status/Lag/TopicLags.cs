@@ -65,8 +65,9 @@ internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress
     {
         TopicPartition[] all = [.. Enumerable.Range(0, logs.Count).Select(i => new TopicPartition(topic, i))];
         MemberRow?[] readers = [.. all.Select(partition => _readers[partition].FirstOrDefault())];
-        LagSpread? spread = logs.Contains(null) ? null : new LagSpread(
-            round.TrackWrites(topic, [.. logs.OfType<LogFigures>()]),
+        (long[] writes, long spanMs) = logs.Contains(null) ? ([], 0) : round.TrackWrites(topic, [.. logs.OfType<LogFigures>()]);
+        LagSpread? spread = writes.Sum() < LagSpread.WritesMin ? null : new LagSpread(
+            writes,
             [.. all.Zip(logs, (partition, log) => progress?.LagOf(partition, log?.Start, log?.End) ?? 0)],
             [.. readers.Select(reader => reader?.Id)]);
         return
@@ -76,7 +77,9 @@ internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress
                 Reader = ClientName.Of(reader.Client, reader.Host),
                 ReaderPartitions = reader.Partitions.Count,
                 IsHot = spread?.IsHot(place.Partition) == true,
-                IsReaderSlow = spread?.IsReaderSlow(place.Partition) == true,
+
+                // A member that reads more than arrives may only have got a burst earlier.
+                IsReaderSlow = spread?.IsReaderSlow(place.Partition) == true && place.Rate * spanMs / 1000 < writes[place.Partition],
                 IsBlocked = progress?.BlockingOf(all[place.Partition]) is { } job && (job.HasFailed() || 2 * job.Waiting >= place.Lag),
             }),
         ];
