@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Broker.Fitness;
-using Chronik.Gateway.Clients;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Handlers;
 using Chronik.Gateway.Network;

@@ -31,7 +31,7 @@ internal sealed class NewerValues(KafkaCluster cluster, ResendOptions options, F
         foreach (Parcel parcel in keyed.Where(parcel => index == "versions" && HasVersionHeader(parcel)))
             parcel.Refusal = $"{topic} takes each {VersionHeader.Name} of a key once. Dismiss the letter, or write a new version.";
         foreach (Parcel parcel in keyed.Where(_ => isCompacted && options.OnlyFailedGroup))
-            parcel.Refusal ??= $"{topic} is compacted, so a group that skips this record may never get its key. Only all groups can get it.";
+            parcel.Refusal ??= $"{topic} is compacted, so a group that skips this record may never get its key. It can go only to all.";
         keyed.RemoveAll(parcel => parcel.Refusal is not null);
         if (options.Overwrites || (!isCompacted && index == "off")) return;
         try

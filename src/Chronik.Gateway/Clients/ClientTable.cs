@@ -19,12 +19,12 @@ internal sealed class ClientTable(TimeProvider time)
 
     private readonly Lock _lock = new();
     private readonly HashSet<ConnectionCounter> _open = [];
-    private readonly Dictionary<ClientName, Row> _rows = [];
+    private readonly Dictionary<ClientLabel, Row> _rows = [];
     private Row _others = new();
     private long _olderStepAt = time.GetTimestamp();
     private long _newerStepAt = time.GetTimestamp();
 
-    public ConnectionCounter Open(ClientName name)
+    public ConnectionCounter Open(ClientLabel name)
     {
         ConnectionCounter counter = new(name);
         lock (_lock) _open.Add(counter);
@@ -32,7 +32,7 @@ internal sealed class ClientTable(TimeProvider time)
     }
 
     /// <param name="isFirstName">True if the connection's counts so far belong to the new name.</param>
-    public void Rename(ConnectionCounter counter, ClientName name, bool isFirstName)
+    public void Rename(ConnectionCounter counter, ClientLabel name, bool isFirstName)
     {
         lock (_lock)
         {
@@ -56,7 +56,7 @@ internal sealed class ClientTable(TimeProvider time)
         lock (_lock)
         {
             long now = CollectOpen();
-            foreach ((ClientName name, Row row) in _rows)
+            foreach ((ClientLabel name, Row row) in _rows)
             {
                 row.Step();
                 if (IsOver(row, now)) _rows.Remove(name);
@@ -79,7 +79,7 @@ internal sealed class ClientTable(TimeProvider time)
             if (!_others.IsEmpty) all.Add(UseOf(null, _others));
             return all;
 
-            ClientUse UseOf(ClientName? name, Row row) => new(
+            ClientUse UseOf(ClientLabel? name, Row row) => new(
                 name, row.Connections, row.Total, row.Total - row.AtOlderStep, recent, row.LastError,
                 time.GetElapsedTime(row.LastErrorAt, now));
         }
@@ -115,7 +115,7 @@ internal sealed class ClientTable(TimeProvider time)
 
     private void DropLighterHalf()
     {
-        foreach ((ClientName name, Row row) in _rows.OrderBy(entry => entry.Value.Weight).Take(RowsMax / 2).ToList())
+        foreach ((ClientLabel name, Row row) in _rows.OrderBy(entry => entry.Value.Weight).Take(RowsMax / 2).ToList())
         {
             _rows.Remove(name);
             _others.Add(row);

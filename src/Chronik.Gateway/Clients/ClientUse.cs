@@ -14,7 +14,7 @@ internal enum ClientKind
 }
 
 /// <summary>Connections with equal names count as one client.</summary>
-internal sealed record ClientName(ClientKind Kind, string User, string ClientId, string Host, string Software, string Version)
+internal sealed record ClientLabel(ClientKind Kind, string User, string ClientId, string Host, string Software, string Version)
 {
     /// <summary>Clients choose their names, and each may have 32 KiB.</summary>
     public const int LengthMax = 128;
@@ -46,5 +46,5 @@ internal readonly record struct ClientCounts(long BytesIn, long BytesOut, long R
 /// <param name="Name">Null for the sum of the clients that have fallen out of the table.</param>
 /// <param name="Recent">The part of the total that falls into the last <paramref name="RecentTime"/>.</param>
 internal sealed record ClientUse(
-    ClientName? Name, int Connections, ClientCounts Total, ClientCounts Recent, TimeSpan RecentTime, KafkaError LastError,
+    ClientLabel? Name, int Connections, ClientCounts Total, ClientCounts Recent, TimeSpan RecentTime, KafkaError LastError,
     TimeSpan SinceLastError);

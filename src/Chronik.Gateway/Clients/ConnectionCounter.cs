@@ -6,7 +6,7 @@ namespace Chronik.Gateway.Clients;
 /// The counts of one connection. Only the connection's thread writes them, so they need no atomic operation. The
 /// <see cref="ClientTable"/> collects them from time to time.
 /// </summary>
-internal sealed class ConnectionCounter(ClientName name)
+internal sealed class ConnectionCounter(ClientLabel name)
 {
     private long _bytesIn;
     private long _bytesOut;
@@ -16,7 +16,7 @@ internal sealed class ConnectionCounter(ClientName name)
     private ClientCounts _collected;
 
     /// <summary>Guarded by the table's lock.</summary>
-    public ClientName Name { get; set; } = name;
+    public ClientLabel Name { get; set; } = name;
 
     public KafkaError LastError => _lastError;
 

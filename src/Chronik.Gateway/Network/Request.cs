@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Akka.Event;
-using Chronik.Gateway.Clients;
 using Chronik.Gateway.FatalAnswers;
 using Chronik.Gateway.Memory;
 using Chronik.Model;

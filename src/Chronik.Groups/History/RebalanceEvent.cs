@@ -29,6 +29,9 @@ internal sealed record RebalanceEvent(string Cause, string MemberId = "", string
     /// <summary>When that row began.</summary>
     public long SinceMs { get; init; }
 
+    /// <summary>For a member that fell silent soon after it joined: when it joined. Else null.</summary>
+    public long? DiedYoungSinceMs { get; init; }
+
     /// <summary>For a departure: true once a new member has taken this one's place.</summary>
     public bool IsReplaced { get; set; }
 

@@ -4,7 +4,8 @@ namespace Chronik.Groups;
 /// <remarks>
 /// The number of rebalances cannot tell them apart, and neither can names: all members may share one client id and one host. So a new
 /// member inherits the count of the member that it replaces. A deployment replaces each member once, and leaves every count at 1. In a
-/// storm, the replacement is replaced again and again.
+/// storm, the replacement is replaced again and again. A client that crashes is back before its session has expired, so it replaces nobody.
+/// It counts by its members that have died young.
 /// </remarks>
 internal sealed class RebalanceHistory(string groupId)
 {
@@ -21,6 +22,8 @@ internal sealed class RebalanceHistory(string groupId)
     public const long RecentMs = 6 * 60_000;
 
     private const long ReturnMs = 45_000; // A member that joins later replaces nobody. So a job that runs each minute is no storm.
+    private const long YoungMs = 120_000;
+    private const long TogetherMs = 2_000; // Members that have joined together count once.
     private const long CalmMinMs = 60_000;
     private const int Overhead = 200;
 
@@ -43,6 +46,7 @@ internal sealed class RebalanceHistory(string groupId)
             change.Cause is RebalanceCause.SubscriptionChanged or RebalanceCause.JoinedAgain && topicsChangedAtMs >= earlier?.AtMs;
         int repeats = earlier is null ? 0 : earlier.Repeats + (change.IsDeparture || followsTopics ? 0 : 1);
         change = change with { AtMs = nowMs, Repeats = repeats, SinceMs = earlier?.SinceMs ?? nowMs };
+        if (change.Cause is RebalanceCause.SessionExpired or RebalanceCause.Missed) change = CountYoungDeaths(change);
         if (earlier is { IsDeparture: true }) earlier.IsReplaced = true;
         _events.Add(change);
         Bytes += change.Bytes;
@@ -62,6 +66,20 @@ internal sealed class RebalanceHistory(string groupId)
     /// <summary>A storm is over when two of its rounds have failed to come.</summary>
     private static bool IsStorming(RebalanceEvent change, long nowMs) =>
         change.Repeats >= StormRepeats && nowMs - change.AtMs < Math.Max(CalmMinMs, 2 * (change.AtMs - change.SinceMs) / change.Repeats);
+
+    private RebalanceEvent CountYoungDeaths(RebalanceEvent death)
+    {
+        RebalanceEvent? join =
+            Recent(death.AtMs).FirstOrDefault(one => one.MemberId == death.MemberId && one.Cause == RebalanceCause.Joined);
+        if (join is null || death.AtMs - join.AtMs > YoungMs) return death;
+        death = death with { DiedYoungSinceMs = join.AtMs };
+        long[] joins =
+        [
+            .. Recent(death.AtMs).Append(death).Where(one => one.ClientId == death.ClientId && one.Host == death.Host)
+                .Select(one => one.DiedYoungSinceMs).OfType<long>().DistinctBy(atMs => atMs / TogetherMs),
+        ];
+        return joins.Length - 1 > death.Repeats ? death with { Repeats = joins.Length - 1, SinceMs = joins.Min() } : death;
+    }
 
     private RebalanceEvent? PredecessorOf(RebalanceEvent change, long nowMs)
     {

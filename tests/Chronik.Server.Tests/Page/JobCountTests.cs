@@ -100,7 +100,7 @@ public sealed class JobCountTests(ConsoleBroker shared)
         Assert.StartsWith("Record 0 of payments-0, with the key anna,", FindingIn(await admin.GetAsync("groups/payers")));
 
         static string? FindingIn(JsonElement group) =>
-            group.Items("findings").Select(one => one.Text("text")).SingleOrDefault(text => text.Contains("holds up"));
+            group.Items("findings").Select(one => one.Text("text")).SingleOrDefault(text => text!.Contains("holds up"));
     }
 
     [Fact]

@@ -46,7 +46,8 @@ public sealed class ClusterProblemTests
     {
         Problem problem = Only(Cluster(Well with { UnderReplicated = 72 }, down: 3));
         Assert.Equal(("node 3", "Node 3 is unreachable.", 1_000_000), (problem.Subject, problem.What, problem.SinceMs));
-        Assert.Equal(("72 partitions have replicas out of sync.", "chronik cluster remove 3"), (problem.More, problem.Command));
+        Assert.Equal("72 partitions have replicas out of sync.", problem.More);
+        Assert.Contains("add another node, and run chronik cluster remove 3.", problem.Advice);
         Assert.Contains("go on with the other nodes", problem.Clients);
     }
 
@@ -54,7 +55,7 @@ public sealed class ClusterProblemTests
     public void The_advice_does_not_remove_a_node_that_has_the_only_replica()
     {
         Problem problem = Only(Saying(Cluster(Well with { Leaderless = 1 }, down: 3), "1 partition has no leader", "leaderless"));
-        Assert.Equal(Problem.StatusCommand, problem.Command);
+        Assert.DoesNotContain("remove", $"{problem}");
         Assert.DoesNotContain("go on", problem.Clients);
     }
 

@@ -97,7 +97,7 @@ public sealed class ClientListTests(ConsoleBroker broker)
         Assert.Equal((0, ""), (code, errors));
         Assert.Matches(@"^odd\\x1b\[2J\\\w+?y{120}…\tANONYMOUS\t127.0.0.1\ttill 1.2\tclient\t1\t1\t\d+\t\d+\t1\t0\t-\n$", output);
         (_, output, _) = await RunAsync(broker.Host, "--filter odd --json");
-        Assert.Equal(ClientName.LengthMax + 1, JsonElement.Parse(output).Text("rows.0.clientId")!.Length);
+        Assert.Equal(ClientLabel.LengthMax + 1, JsonElement.Parse(output).Text("rows.0.clientId")!.Length);
         Assert.Equal(2, (await RunAsync(broker.Host, "--sort age")).Code);
         Assert.Equal(2, (await RunAsync(broker.Host, "--limit 201")).Code);
     }

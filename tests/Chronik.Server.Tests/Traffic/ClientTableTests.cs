@@ -83,9 +83,9 @@ public sealed class ClientTableTests
     [Fact]
     public void An_answer_with_the_longest_names_fits_between_nodes()
     {
-        string name = ClientName.Cut(new string('<', ClientName.LengthMax - 1) + "😀😀");
+        string name = ClientLabel.Cut(new string('<', ClientLabel.LengthMax - 1) + "😀😀");
         Assert.EndsWith("<…", name, StringComparison.Ordinal);
-        for (int i = 0; i < NodeAnswer.RowsMax; i++) _table.Open(new ClientName(ClientKind.Client, name, name, $"{i}", name, name));
+        for (int i = 0; i < NodeAnswer.RowsMax; i++) _table.Open(new ClientLabel(ClientKind.Client, name, name, $"{i}", name, name));
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(new NodeAnswer { Clients = Answer() }, StatusJson.Default.NodeAnswer);
         Assert.InRange(json.Length, NodeAnswer.BytesMax / 2, NodeAnswer.BytesMax);
     }
@@ -104,7 +104,7 @@ public sealed class ClientTableTests
         Assert.Equal([new(2, "its version does not list clients"), new(3, "it is too slow")], page.Silent);
     }
 
-    private static ClientName Named(string clientId) => new(ClientKind.Client, "anna", clientId, "127.0.0.1", "", "");
+    private static ClientLabel Named(string clientId) => new(ClientKind.Client, "anna", clientId, "127.0.0.1", "", "");
 
     private ClientList Answer(string filter = "") => ClusterClients.OfNode(
         new NodeId(1), _table.Report(), new NodeRequest { About = NodeRequest.Clients, Filter = filter }, NodeAnswer.RowsMax);

@@ -92,7 +92,7 @@ public sealed partial class LayeringTests
     /// <summary>The folders of Chronik.Gateway, by the same rule.</summary>
     private static readonly string[] GatewayFolders =
     [
-        "Settings", "Access", "Diagnostics", "Transport", "Memory", "Lookups", "Sessions", "Queues", "FatalAnswers", "Services",
+        "Settings", "Access", "Clients", "Diagnostics", "Transport", "Memory", "Lookups", "Sessions", "Queues", "FatalAnswers", "Services",
         "Forwarding", "Network", "Produce", "Fetch", "Shares", "Topics", "Telemetry", "Handlers",
     ];
 

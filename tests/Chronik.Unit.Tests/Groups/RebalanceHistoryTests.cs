@@ -146,6 +146,16 @@ public class RebalanceHistoryTests
         Assert.Null(_history.Storm(_nowMs));
     }
 
+    [Theory]
+    [InlineData(4_000, true)]
+    [InlineData(10, false)] // They were started together, and have died together.
+    public void A_client_whose_members_die_young_one_after_the_other_is_a_storm(int pauseMs, bool isStorm)
+    {
+        for (int i = 0; i < 10; i++) Add(RebalanceCause.Joined, $"m{i}", pauseMs: pauseMs);
+        for (int i = 0; i < 10; i++) Add(RebalanceCause.SessionExpired, $"m{i}", pauseMs: 100);
+        Assert.Equal(isStorm, _history.Storm(_nowMs) is not null);
+    }
+
     private RebalanceEvent Add(string cause, string member, string client = "app", string host = "h", long pauseMs = 3_000)
     {
         _nowMs += pauseMs;

@@ -74,7 +74,7 @@ internal static class ClusterClients
         };
     }
 
-    private static ClientRow RowOf(ClientName name, ClientLoad load) =>
+    private static ClientRow RowOf(ClientLabel name, ClientLoad load) =>
         new(name.Kind.ToString().ToLowerInvariant(), name.User, name.ClientId, name.Host, name.Software, name.Version, load);
 
     private static ClientLoad LoadOf(NodeId node, ClientUse use) => new(

@@ -27,19 +27,16 @@ internal sealed class Outage(ClusterReport cluster)
     {
         bool isBad = _down.Length > 0 || !HasController || HasUnavailable;
         if (!isBad && Counts.UnderReplicated == 0) return null;
-        (string advice, string command) = Advise();
-        return new(ProblemKinds.Outage, _down.Length > 0 ? _down.Names() : "the cluster", isBad ? Bad : Warn, Headline(), command)
+        return new(ProblemKinds.Outage, _down.Length > 0 ? _down.Names() : "the cluster", isBad ? Bad : Warn, Headline(), StatusCommand)
         {
             More = OtherSymptoms(),
             Clients = WhatClientsNotice(),
-            Advice = advice,
+            Advice = $"{Advise()} This command shows the state:",
             SinceMs = _down.All(node => node.HeardAt is not null) ? _down.Min(node => node.HeardAt) * 1000 : null,
         };
     }
 
     private static string PartitionsHave(int count) => $"{Words.Count(count, "partition")} {(count == 1 ? "has" : "have")}";
-
-    private static (string, string) Watch(string advice) => ($"{advice} This command shows the state:", StatusCommand);
 
     private string Headline()
     {
@@ -78,24 +75,25 @@ internal sealed class Outage(ClusterReport cluster)
         return Join($"Connections to {_down.Names()} break.", doubt ?? "Clients go on with the other nodes by themselves.", frozen);
     }
 
-    private (string Advice, string Command) Advise()
+    private string Advise()
     {
         bool lacksLeader = !HasController || Counts.Leaderless > 0;
         if (_down.Length == 0)
         {
-            if (_doubtful.Length > 0) return Watch($"Repair {_doubtful.Names()}, and stop no other node meanwhile.");
-            return Watch(lacksLeader
+            if (_doubtful.Length > 0) return $"Repair {_doubtful.Names()}, and stop no other node meanwhile.";
+            return lacksLeader
                 ? "An election takes about a second. If it does not end, check the network between the nodes."
-                : "Wait: the replicas catch up by themselves.");
+                : "Wait: the replicas catch up by themselves.";
         }
 
         string start = $"Start {_down.Names()} again";
-        if (!HasMajority) return Watch($"{start} with the same data, or repair the network to node {cluster.Self}.");
+        if (!HasMajority) return $"{start} with the same data, or repair the network to node {cluster.Self}.";
         string catchUp = $"{start}: {(_down.Length > 1 ? "they catch up by themselves" : "it catches up by itself")}. "
             + "Stop no other node before all partitions are in sync.";
 
         // The cluster refuses to remove a node that a partition cannot do without.
-        if (lacksLeader) return Watch(catchUp);
-        return ($"{catchUp} Only if node {_down[0].Id} will never come back, remove it:", $"chronik cluster remove {_down[0].Id}");
+        if (lacksLeader) return catchUp;
+        int first = _down[0].Id;
+        return $"{catchUp} Only if node {first} will never come back, add another node, and run chronik cluster remove {first}.";
     }
 }

@@ -1,9 +1,9 @@
 using Chronik.Gateway.Access;
-using Chronik.Gateway.Network;
+using Chronik.Gateway.Clients;
 using Chronik.Model;
 using Chronik.Protocol;
 
-namespace Chronik.Gateway.Clients;
+namespace Chronik.Gateway.Network;
 
 /// <summary>Counts the requests of one connection under its client's name. For the connection actor's thread.</summary>
 /// <remarks>It uses the node's table only when the connection begins, ends, or changes its name.</remarks>
@@ -37,7 +37,7 @@ internal sealed class ConnectionUse
         request.CloseReason is null ? ResponseErrors.FirstIn(request.Response) : KafkaError.NetworkException;
 
     // One character more than a name keeps, because that decides whether it is cut.
-    private static ReadOnlySpan<char> StartOf(string clientId) => clientId.AsSpan(0, Math.Min(clientId.Length, ClientName.LengthMax + 1));
+    private static ReadOnlySpan<char> StartOf(string clientId) => clientId.AsSpan(0, Math.Min(clientId.Length, ClientLabel.LengthMax + 1));
 
     private bool MayChangeName(Request request) =>
         _clientIdStart is null || request.Api == ApiKey.ApiVersions || !StartOf(request.ClientId).SequenceEqual(_clientIdStart);
@@ -49,11 +49,11 @@ internal sealed class ConnectionUse
         _clientIdStart = StartOf(request.ClientId).ToString();
     }
 
-    private ClientName NameOf(string clientId, bool isForwarded)
+    private ClientLabel NameOf(string clientId, bool isForwarded)
     {
         ClientKind kind = isForwarded ? ClientKind.Node : ClientKind.Client;
-        return new ClientName(
-            _connection.IsOfConsole ? ClientKind.Console : kind, ClientName.Cut(_connection.Principal.Name), ClientName.Cut(clientId),
-            _connection.Client.Host, ClientName.Cut(_connection.Software.Name), ClientName.Cut(_connection.Software.Version));
+        return new ClientLabel(
+            _connection.IsOfConsole ? ClientKind.Console : kind, ClientLabel.Cut(_connection.Principal.Name), ClientLabel.Cut(clientId),
+            _connection.Client.Host, ClientLabel.Cut(_connection.Software.Name), ClientLabel.Cut(_connection.Software.Version));
     }
 }
