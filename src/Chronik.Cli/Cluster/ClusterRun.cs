@@ -42,9 +42,7 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
         JsonNode json = JsonSerializer.SerializeToNode(status, ClusterJson.Default.ClusterStatus)!;
         json["failures"] = JsonSerializer.SerializeToNode(failures, ClusterJson.Default.FailureReport);
         json["addresses"] = JsonSerializer.SerializeToNode(tried, ClusterJson.Default.TriedAddressArray);
-        await ShowAsync(
-            json, ClusterJson.Default.JsonNode,
-            _ => $"{ClusterText.Of(status)}\n{AdvertisedAddresses.Summary(tried)}{ProblemText.Of(failures)}");
+        await ShowAsync(json, ClusterJson.Default.JsonNode, _ => ClusterText.Of(status, tried) + ProblemText.Of(failures));
 
         // Scripts wait for the exit code 0 to know that there is a controller, so other problems do not change it.
         return status.Problem is null ? ExitCodes.Done : throw new CommandException(status.Problem);

@@ -10,7 +10,7 @@ internal static class ClusterText
 {
     private const int TroublesShown = 10;
 
-    public static string Of(ClusterStatus status)
+    public static string Of(ClusterStatus status, TriedAddress[] tried)
     {
         StringBuilder text = new();
         PartitionCounts count = status.Partitions;
@@ -46,6 +46,7 @@ internal static class ClusterText
         Table nodes = new("node", "state", "rack", "leaders", "preferred", "replicas", "disk free", "version", "level", "kafka");
         foreach (NodeStatus node in status.Nodes) nodes.Add(Row(node));
         text.AppendJoin('\n', nodes.Lines("  ")).AppendLine();
+        text.AppendLine(AdvertisedAddresses.Summary(tried));
         foreach (NodeStatus node in status.Nodes)
         {
             foreach (string line in UnfitText.LinesOf(node)) text.AppendLine(line);

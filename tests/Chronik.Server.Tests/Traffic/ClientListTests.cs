@@ -80,8 +80,8 @@ public sealed class ClientListTests(ConsoleBroker broker)
     [Fact]
     public async Task Only_the_real_console_is_marked()
     {
-        await broker.CreateAsync("marked");
-        await broker.WriteAsync("marked", ConsoleBroker.Record("k", "v"));
+        await broker.CreateAsync("sent-by-console");
+        await broker.WriteAsync("sent-by-console", ConsoleBroker.Record("k", "v"));
         using KafkaClient pretender = await ConnectAsync(broker.Host, "chronik-console");
         JsonElement page = await broker.Api.UntilAsync("clients?filter=chronik-console", all => all.ToString().Contains("till"));
         Assert.All(page.Items("rows"), row => Assert.Equal(row.Text("software") == "till" ? "client" : "console", row.Text("kind")));
