@@ -72,7 +72,7 @@ public class FuzzTests(ITestOutputHelper output)
         long before = GC.GetAllocatedBytesForCurrentThread();
         KafkaError error = RecordBatchValidator.Validate(batch, rules, out RecordBatchInfo info, out string? message);
         long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-        Assert.True(allocated < 1 << 20, $"{allocated} bytes allocated for a batch of {batch.Length}");
+        Assert.True(allocated < (1 << 20) + LargeLz4BlockOf(batch), $"{allocated} bytes allocated for a batch of {batch.Length}");
         Assert.Equal(error == KafkaError.None, message is null);
         if (error != KafkaError.None) return;
 
@@ -172,5 +172,13 @@ public class FuzzTests(ITestOutputHelper output)
         }
 
         output.WriteLine($"{runs} runs from seed {first}");
+    }
+
+    /// <summary>An LZ4 frame may declare blocks of 1 or 4 MiB, however short it is. The decoder rents one from the pool. Else 0.</summary>
+    private static int LargeLz4BlockOf(byte[] batch)
+    {
+        const int DescriptorAt = RecordBatchView.HeaderSize + 5;
+        if (batch.Length <= DescriptorAt || new RecordBatchView(batch).Compression != CompressionType.Lz4) return 0;
+        return ((batch[DescriptorAt] >> 4) & 7) switch { 6 => 1 << 20, 7 => 4 << 20, _ => 0 };
     }
 }
