@@ -62,9 +62,9 @@ internal sealed class TopicLeaders(KafkaCluster cluster, string topic, TimeSpan 
     }
 
     /// <summary>
-    /// True if the metadata names a leader from before an epoch that the reader has seen. That leader may not know that it was replaced.
-    /// If no broker names a newer one in time, the log itself went back. So this turns false shortly before the patience ends, where
-    /// <see cref="OnFailure"/> would start the time again.
+    /// True if the known leader is older than an epoch that the reader has seen, so another broker may lead by now. If no broker names
+    /// a newer leader in time, the partition's log was truncated. So the answer becomes false shortly before the patience ends, because
+    /// <see cref="OnFailure"/> then starts the time again.
     /// </summary>
     public bool MayBeReplaced(int partition, int seenEpoch) => _epochs.GetValueOrDefault(partition, seenEpoch) < seenEpoch
         && (!_failingSince.ContainsKey(partition) || FailingFor(partition) < patience * 0.8);

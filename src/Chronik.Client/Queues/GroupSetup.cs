@@ -107,7 +107,7 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
         }
         catch (ClientException e) when (IsDenied(e))
         {
-            string allow = ShellCommand.LineWithName(["acl", "allow"], user ?? "USER", "--operation", "DescribeConfigs", "--group", group);
+            string allow = GroupCommandLines.AllowReading(group, user);
             throw new ClientException(
                 $"This user may not read the settings of the group {group}. Let an administrator run:{OnNewLine(allow)}"
                 + $"{Environment.NewLine}If the group is new, also:{CommandsFor(MissingBeside([]), known: [])}");
@@ -158,5 +158,5 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
     }
 
     private string CommandFor(IEnumerable<KeyValuePair<string, string>> settings) =>
-        ShellCommand.Line(["group", "config", group, .. settings.Select(setting => $"{setting.Key}={setting.Value}")]);
+        GroupCommandLines.Configure(group, settings.Select(setting => (setting.Key, (string?)setting.Value)));
 }

@@ -5,8 +5,7 @@ namespace Chronik.Client;
 /// <summary>Gives a share group read_committed, so that records of aborted transactions are no jobs.</summary>
 internal static class GroupIsolation
 {
-    public static string CommandFor(string group) =>
-        ShellCommand.Line(["group", "config", group, $"{QueueKeys.Isolation}={QueueKeys.ReadCommitted}"]);
+    public static string CommandFor(string group) => GroupCommandLines.Configure(group, [(QueueKeys.Isolation, QueueKeys.ReadCommitted)]);
 
     /// <summary>A refusal is no failure: a group works without this setting, and may have been prepared without it.</summary>
     /// <returns>The broker's refusal; none once the group's coordinator knows the setting.</returns>

@@ -79,8 +79,7 @@ internal sealed record GroupOrder(string Group)
         }
         catch (ClientException e) when (e.Error == KafkaError.GroupAuthorizationFailed)
         {
-            string allow = ShellCommand.LineWithName(["acl", "allow"], User ?? "USER", "--operation", "DescribeConfigs", "--group", Group);
-            throw Refused($"this user may not read its settings. Let an administrator run: {allow}");
+            throw Refused($"this user may not read its settings. Let an administrator run: {GroupCommandLines.AllowReading(Group, User)}");
         }
     }
 
@@ -140,6 +139,5 @@ internal sealed record GroupOrder(string Group)
 
     private ClientException Refused(string cause) => new($"OrderByKey is set, but the group {Group} cannot keep order: {cause}");
 
-    private string CommandFor(IEnumerable<(string Name, string? Value)> settings) =>
-        ShellCommand.Line(["group", "config", Group, .. settings.Select(setting => $"{setting.Name}={setting.Value}")]);
+    private string CommandFor(IEnumerable<(string Name, string? Value)> settings) => GroupCommandLines.Configure(Group, settings);
 }

@@ -9,19 +9,19 @@ internal sealed class JobPlaces(ShareOptions options, JobLocks locks, Suspects s
     private static readonly TimeSpan SuspectExtraWait = 2 * SuspectTurn.LengthMax; // Giving a suspect up would use up its last delivery.
 
     private readonly Queue<Job> _waiting = new();
-    private Job? _lastSuspect; // The last one that was admitted.
+    private Job? _lastSuspect; // The last suspect that TryAdmit has accepted.
     private long _acquired; // The jobs that count against MaxTotal.
 
     public int Waiting => _waiting.Count;
 
-    /// <summary>The jobs that have a place. Abandoned ones have none.</summary>
+    /// <summary>How many jobs run. A job that the member has abandoned does not count.</summary>
     public int Running { get; private set; }
 
     public int OpenFetches { get; set; }
 
     public bool IsClosed { get; set; }
 
-    /// <summary>MaxLockTime after a job last began. Until then, no waiting job is given up.</summary>
+    /// <summary>The latest begin of a job, plus MaxLockTime. The member gives up no waiting job before this time.</summary>
     public Deadline NextBeginDeadline { get; private set; }
 
     public bool IsSuspectWaiting => _lastSuspect is { IsSuspect: true, State: JobState.Waiting, Answer: null };
@@ -35,14 +35,14 @@ internal sealed class JobPlaces(ShareOptions options, JobLocks locks, Suspects s
         }
     }
 
-    /// <summary>How many jobs could begin at once. Other members can do those that this one cannot begin.</summary>
+    /// <summary>How many jobs this member could begin now. It acquires no more, so that other members get the rest.</summary>
     public int FindRoom()
     {
         if (Waiting > 0 || Free <= 0) return 0;
         return suspects.IsOneRunning || suspects.IsMakingRoom(Running) ? 0 : Free;
     }
 
-    /// <summary>Counts a job that was just acquired. Returns false, and does not, if the job should go back to its leader.</summary>
+    /// <summary>Counts a job that was just acquired. Returns false, without counting, if the job should go back to its leader.</summary>
     public bool TryAdmit(Job job, bool mayReturn)
     {
         job.IsSuspect = suspects.Includes(job);

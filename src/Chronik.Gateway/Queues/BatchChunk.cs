@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.Protocol.Compression;
@@ -41,9 +42,9 @@ internal sealed class BatchChunk(Partition partition, BatchSource source, Memory
 
     public IReadOnlyList<ReadBatch> Batches => _batches;
 
-    public KafkaOffset First => _batches[0].Found.First;
+    public KafkaOffset First => _batches[0].First;
 
-    public KafkaOffset Next => _batches[^1].Found.Next;
+    public KafkaOffset Next => _batches[^1].Next;
 
     /// <summary>True if a fetch has used the chunk since its cache last looked for idle ones.</summary>
     public bool IsUsed { get; set; } = true;
@@ -65,19 +66,7 @@ internal sealed class BatchChunk(Partition partition, BatchSource source, Memory
     }
 
     /// <summary>The index of the batch that contains an offset of this chunk.</summary>
-    public int IndexOf(KafkaOffset offset)
-    {
-        int low = 0;
-        int high = _batches.Count - 1;
-        while (low < high)
-        {
-            int middle = (low + high) / 2;
-            if (_batches[middle].Found.Next <= offset) low = middle + 1;
-            else high = middle;
-        }
-
-        return low;
-    }
+    public int IndexOf(KafkaOffset offset) => OffsetRanges.CountBefore<ReadBatch>(CollectionsMarshal.AsSpan(_batches), offset);
 
     /// <summary>Takes memory from the account until <see cref="Release"/>. False if there is no room.</summary>
     public bool TryKeep()

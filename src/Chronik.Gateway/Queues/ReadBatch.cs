@@ -5,7 +5,7 @@ using Chronik.Replication;
 namespace Chronik.Gateway.Queues;
 
 /// <summary>A batch in a <see cref="BatchChunk"/>. Without bytes, it stands for offsets that were deleted.</summary>
-internal sealed class ReadBatch(BatchChunk chunk, FoundBatch found, int start, int end)
+internal sealed class ReadBatch(BatchChunk chunk, FoundBatch found, int start, int end) : IOffsetRange
 {
     private Lazy<ExpandedBatch?>? _expanded;
     private BatchKeys? _keys;
@@ -13,6 +13,10 @@ internal sealed class ReadBatch(BatchChunk chunk, FoundBatch found, int start, i
     public BatchChunk Chunk => chunk;
 
     public FoundBatch Found => found;
+
+    public KafkaOffset First => found.First;
+
+    public KafkaOffset Next => found.Next;
 
     /// <summary>The position in the chunk's bytes.</summary>
     public int Start => start;
