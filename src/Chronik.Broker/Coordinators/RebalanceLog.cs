@@ -5,6 +5,10 @@ using Chronik.Model;
 namespace Chronik.Broker.Coordinators;
 
 /// <summary>Logs the rebalances of one coordinator's groups, a few lines a minute.</summary>
+/// <remarks>
+/// Other limited logs leave out a line whose subject they have just logged. A group's second rebalance is news, with its own member and
+/// cause, so this log limits only the number of lines.
+/// </remarks>
 internal sealed class RebalanceLog(ILoggingAdapter log)
 {
     private const long PeriodMs = 60_000;

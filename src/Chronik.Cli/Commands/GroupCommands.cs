@@ -55,6 +55,7 @@ internal static class GroupCommands
                 problems.AddRange(
                     BlockingJob.WorstOf(group).Select(row => $"{row.Blocking!.InWords(row.Topic, row.Partition)} {row.Blocking.Advice()}"));
                 problems.AddRange(group.Rebalances.Where(row => row.IsStorm).Select(row => row.StormInWords()));
+                if (await TransactionWait.DescribeAsync(session.Cluster, group, DateTimeOffset.UtcNow) is { } wait) problems.Add(wait);
                 foreach (string problem in problems) session.PrintNote(TerminalText.Escape($"{group.Group}: {problem}"));
             }
 

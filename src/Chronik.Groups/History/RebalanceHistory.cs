@@ -2,23 +2,25 @@ namespace Chronik.Groups;
 
 /// <summary>The last rebalances of one group. Tells a storm from a deployment.</summary>
 /// <remarks>
-/// The number of rebalances cannot tell them apart, and neither can names: all members may share one client id and one host. So a new
-/// member inherits the count of the member that it replaces. A deployment replaces each member once, and leaves every count at 1. In a
-/// storm, the replacement is replaced again and again. A client that crashes is back before its session has expired, so it replaces nobody.
-/// It counts by its members that have died young.
+/// A storm and a deployment may have equally many rebalances, and all members may share one client id and one host. So a new member
+/// inherits the repeats of the member that it replaces. A deployment replaces each member once, and leaves all repeats at 1. In a storm,
+/// the replacement is replaced again and again. A client that crashes is back before its old session has expired, so its new member
+/// replaces nobody. The repeats of such a client are counted from its members that fell silent soon after they joined.
 /// </remarks>
 internal sealed class RebalanceHistory(string groupId)
 {
-    /// <summary>This many are described, and are kept however old they are.</summary>
+    /// <summary>A group's description lists this many rebalances. The history keeps that many, however old they are.</summary>
     public const int ShownMax = 20;
 
-    /// <summary>Enough to follow 100 members that leave and come back together.</summary>
+    /// <summary>The history keeps at most this many rebalances: enough for 100 members that leave and come back together.</summary>
     public const int KeptMax = 256;
 
     /// <summary>From this many repeats on, the group is in a storm.</summary>
     public const int StormRepeats = 5;
 
-    /// <summary>A member that causes nothing for this long starts anew. Longer than the default of max.poll.interval.ms.</summary>
+    /// <summary>
+    /// A member's repeats return to 0 when it causes no rebalance for this long. The time exceeds the default of max.poll.interval.ms.
+    /// </summary>
     public const long RecentMs = 6 * 60_000;
 
     private const long ReturnMs = 45_000; // A member that joins later replaces nobody. So a job that runs each minute is no storm.
@@ -38,7 +40,7 @@ internal sealed class RebalanceHistory(string groupId)
     public IEnumerable<RebalanceEvent> Recent(long nowMs) => NewestFirst.TakeWhile(one => nowMs - one.AtMs < RecentMs);
 
     /// <summary>Returns the event with its repeats.</summary>
-    /// <param name="topicsChangedAtMs">A member that asks for a rebalance after new topics or partitions only does its job.</param>
+    /// <param name="topicsChangedAtMs">When the topics last changed. A member's first request for a rebalance since is no repeat.</param>
     public RebalanceEvent Add(RebalanceEvent change, long nowMs, long topicsChangedAtMs = long.MinValue)
     {
         RebalanceEvent? earlier = PredecessorOf(change, nowMs);
@@ -92,7 +94,10 @@ internal sealed class RebalanceHistory(string groupId)
         return Recent(nowMs).FirstOrDefault(one => one.MemberId == change.MemberId);
     }
 
-    /// <summary>A restart may change the client id or the host, so one is enough. The closest match wins, then the newest.</summary>
+    /// <summary>
+    /// The departure of the member that a new member replaces. A restart may change the client id or the host, so only one of the two must
+    /// match. The closest match wins, then the newest.
+    /// </summary>
     private RebalanceEvent? DepartureBefore(RebalanceEvent join, long nowMs)
     {
         return NewestFirst.TakeWhile(one => nowMs - one.AtMs < ReturnMs)

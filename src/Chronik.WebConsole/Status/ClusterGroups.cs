@@ -127,10 +127,12 @@ internal sealed class ClusterGroups
                 .Select(group => HoldsMarks(group.Id) ? group.With([]) : group),
         ];
         await Judge.LoadWorstAsync(groups).ConfigureAwait(false);
+        Holds holds = await Holds.CollectAsync(_node, Judge.PositionsOf(groups)).ConfigureAwait(false);
+        Judge.NoteHolds(groups, holds);
         return new GroupSnapshot(
             groups, [.. nodes.Where((id, i) => lists[i] is null && _node.IsSelfOrReachable(id)).Select(id => id.Value)], !isComplete)
         {
-            Holds = await Holds.CollectAsync(_node, Judge.PositionsOf(groups)).ConfigureAwait(false),
+            Holds = holds,
         };
     }
 

@@ -53,10 +53,31 @@ public sealed class LagCauseRuleTests
     {
         LagSpread even = new([500, 500, 500], [900, 10, 10], ["a", "b", "c"]);
         LagSpread hot = new([5000, 500, 500], [900, 10, 10], ["a", "b", "c"]);
-        Assert.Equal((false, true, false), (even.IsHot(0), even.IsReaderSlow(0), even.IsReaderSlow(1)));
-        Assert.Equal((true, false), (hot.IsHot(0), hot.IsReaderSlow(0)));
+        Assert.Equal((false, true, false), (even.IsHotByRecords(0), even.IsReaderSlow(0), even.IsReaderSlow(1)));
+        Assert.Equal((true, false), (hot.IsHotByRecords(0), hot.IsReaderSlow(0)));
         Assert.False(new LagSpread([500, 500, 500], [900, 900, 10], ["a", "a", "c"]).IsReaderSlow(0));
         Assert.False(new LagSpread([500, 500], [900, 10], ["a", "a"]).IsReaderSlow(0));
+    }
+
+    [Theory]
+    [InlineData(60_000, 60_000)]
+    [InlineData(600_000, 0)]
+    public void Two_outages_of_a_partition_are_not_joined_across_a_long_gap(long gapMs, long offlineMs)
+    {
+        PaceRound first = new(node: null!, NowMs, before: null);
+        first.TrackOffline(new("t", 0));
+        Assert.Equal(offlineMs, new PaceRound(node: null!, NowMs + gapMs, first.TrimForNextRound()).TrackOffline(new("t", 0)));
+    }
+
+    [Fact]
+    public void Only_the_group_and_topic_of_a_recent_hold_get_more_time()
+    {
+        EndedHolds held = EndedHolds.None.Next([("g", "t")], NowMs);
+        EndedHolds ended = held.Next([], NowMs + 1000);
+        Assert.Equal(Still with { StillMs = 2000, Rate = null }, ended.WithoutWait("g", "t", Still, NowMs + 3000));
+        Assert.Equal(Still, ended.WithoutWait("other", "t", Still, NowMs + 3000));
+        Assert.Equal(Still, ended.WithoutWait("g", "other", Still, NowMs + 3000));
+        Assert.Equal(Still, held.Next([], 2 * NowMs).WithoutWait("g", "t", Still, 2 * NowMs));
     }
 
     [Fact]

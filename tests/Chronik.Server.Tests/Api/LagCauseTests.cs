@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Chronik.Admin;
 using Chronik.Broker;
 using Chronik.Client;
 using Chronik.Metadata;
@@ -45,16 +46,7 @@ public sealed class LagCauseTests(ConsoleBroker broker)
     public async Task An_open_transaction_is_named_only_if_the_group_waits_at_it_and_the_caller_may_see_it()
     {
         await broker.CreateAsync("refunds");
-        ProducerConfig config = new()
-        {
-            BootstrapServers = $"{broker.Host.KafkaEndpoints[0]}",
-            TransactionalId = "refund-job",
-            ClientId = "refunder",
-        };
-        using IProducer<string, string> producer = new ProducerBuilder<string, string>(config).SetLogHandler((_, _) => { }).Build();
-        producer.InitTransactions(Eventually.Timeout);
-        producer.BeginTransaction();
-        await producer.ProduceAsync("refunds", new Message<string, string> { Value = "done" });
+        using IProducer<string, string> producer = await BeginTransactionAsync("refund-job", "refunds");
         producer.CommitTransaction();
         producer.BeginTransaction();
         await producer.ProduceAsync("refunds", new Message<string, string> { Value = "open" });
@@ -73,7 +65,8 @@ public sealed class LagCauseTests(ConsoleBroker broker)
         GroupReport held = Assert.Single((await watch.PageAsync()).Attention!.Worst);
         Assert.StartsWith("The transaction refund-job of the client refunder at 127.0.0.1 has been open for ", held.Reason);
         Assert.Equal((LagCondition.Stuck, "chronik transaction list"), (held.Condition, held.Command));
-        Assert.StartsWith("A transaction has been open for ", (await watch.PageAsync(seesTransactions: false)).Rows[0].Reason);
+        GroupPage restricted = await watch.PageAsync(AclResourceType.Cluster, AclResourceType.TransactionalId);
+        Assert.StartsWith("A transaction has been open for ", restricted.Rows[0].Reason);
         await Eventually.GetAsync(
             () => Scrape.OfAsync(broker.Host), scrape => Regex.IsMatch(scrape.Text, "chronik_transactions_oldest_age_seconds{.*} [1-9]"));
 
@@ -83,15 +76,61 @@ public sealed class LagCauseTests(ConsoleBroker broker)
         await broker.Api.CallAsync("DELETE", "groups/ledger");
     }
 
+    [Fact]
+    public Task A_transactions_client_is_shown_only_to_those_who_may_describe_the_cluster() => WhileHeldAsync("secret", async (_, _) =>
+    {
+        Watch watch = new(broker.Host, "secret");
+        watch.Time.Advance(TimeSpan.FromSeconds(50));
+        Assert.StartsWith("The transaction secret has been open", (await watch.PageAsync(AclResourceType.Cluster)).Rows[0].Reason);
+        Assert.Contains("secret of the client refunder", (await watch.PageAsync(AclResourceType.TransactionalId)).Rows[0].Reason);
+    });
+
+    [Fact]
+    public Task A_group_gets_time_to_commit_after_a_long_transaction_has_ended() => WhileHeldAsync("freed", async (kafka, producer) =>
+    {
+        Watch watch = new(broker.Host, "freed");
+        await watch.RowAsync();
+        watch.Time.Advance(TimeSpan.FromSeconds(100));
+        Assert.StartsWith("The transaction freed", (await watch.RowAsync()).Reason);
+
+        producer.CommitTransaction();
+        await Eventually.GetAsync(
+            () => PartitionOffsets.ListAsync(kafka, "freed", [0], PartitionOffsets.End, isCommitted: true), ends => ends[0] > 0);
+        watch.Time.Advance(TimeSpan.FromSeconds(100));
+        Assert.Null((await watch.RowAsync()).Advice);
+        watch.Time.Advance(TimeSpan.FromSeconds(89));
+        Assert.Null((await watch.RowAsync()).Advice);
+        watch.Time.Advance(TimeSpan.FromSeconds(1));
+        Assert.StartsWith("A consumer may hang", (await watch.RowAsync()).Advice);
+    });
+
+    [Fact]
+    public Task A_groups_description_names_an_old_transaction_that_it_has_reached() => WhileHeldAsync("till", async (kafka, _) =>
+    {
+        GroupDetails group = await GroupDescription.OfAsync(kafka, "till");
+        DateTimeOffset began = (await KnownTransactions.DescribeAsync(kafka, "till")).Began!.Value;
+        Assert.Null(await TransactionWait.DescribeAsync(kafka, group, began.AddSeconds(44)));
+        Assert.Equal(
+            "The transaction till has been open for 45 s. Consumers of committed records stop at offset 0 of till-0. "
+            + "Next: chronik transaction describe till",
+            await TransactionWait.DescribeAsync(kafka, group, began.AddSeconds(45)));
+
+        // A group that has read past the transaction's first record does not wait for commits.
+        GroupDetails past = group with { Partitions = [group.Partitions[0] with { Committed = 1, End = 2, Lag = 1 }] };
+        Assert.Null(await TransactionWait.DescribeAsync(kafka, past, began.AddSeconds(45)));
+    });
+
     [Theory]
     [InlineData("hot", 1000, 100, "This partition is hot: it gets far more records than the others.")]
     [InlineData("even", 1000, 1000, "reads it, and is slower than the other members.")]
     [InlineData("quiet", 1, 1, "waiting in spread-quiet-0.")] // Old records tell nothing about today's writes.
-    public async Task A_hot_partition_is_told_from_a_slow_member(string name, int records, int othersRecords, string cause)
+    [InlineData("burst", 100, 100, "waiting in spread-burst-0.", 25_000, 150)] // The member reads more than arrives.
+    public async Task A_hot_partition_is_told_from_a_slow_member_and_from_a_burst(
+        string name, int records, int othersRecords, string cause, int backlog = 1000, int read = 1)
     {
         name = $"spread-{name}";
         await broker.CreateAsync(name, partitions: 2);
-        await WriteAsync(broker.Host, name, 0, Enumerable.Repeat(Record("k", "v", HourAgo), 1000));
+        await WriteAsync(broker.Host, name, 0, Enumerable.Repeat(Record("k", "v", HourAgo), backlog));
         using KafkaCluster kafka = Connect(broker.Host);
         using KafkaCluster other = Connect(broker.Host);
         GroupMember first = new(kafka, name, name, instance: null);
@@ -106,7 +145,7 @@ public sealed class LagCauseTests(ConsoleBroker broker)
         await WriteAsync(broker.Host, name, 0, Enumerable.Repeat(Record("k", "v"), records));
         await WriteAsync(broker.Host, name, 1, Enumerable.Repeat(Record("k", "v"), othersRecords));
         watch.Time.Advance(TimeSpan.FromSeconds(15));
-        await first.CommitAsync([new(0, 2), new(1, othersRecords)]);
+        await first.CommitAsync([new(0, 1 + read), new(1, othersRecords)]);
         GroupReport group = await watch.RowAsync();
         Assert.EndsWith(cause, group.Reason);
         Assert.DoesNotContain("Add members", group.Advice);
@@ -163,6 +202,37 @@ public sealed class LagCauseTests(ConsoleBroker broker)
         Assert.Matches("^single-. has had no leader that answers for 30 s.$", group.Reason);
     }
 
+    private async Task<IProducer<string, string>> BeginTransactionAsync(string id, string topic)
+    {
+        ProducerConfig config = new()
+        {
+            BootstrapServers = $"{broker.Host.KafkaEndpoints[0]}",
+            TransactionalId = id,
+            ClientId = "refunder",
+            RetryBackoffMs = 10,
+        };
+        IProducer<string, string> producer = new ProducerBuilder<string, string>(config).SetLogHandler((_, _) => { }).Build();
+        producer.InitTransactions(Eventually.Timeout);
+        producer.BeginTransaction();
+        await producer.ProduceAsync(topic, new Message<string, string> { Value = "first" });
+        return producer;
+    }
+
+    /// <summary>Runs a test while a group waits at an open transaction. The group, the topic and the transaction share a name.</summary>
+    private async Task WhileHeldAsync(string name, Func<KafkaCluster, IProducer<string, string>, Task> test)
+    {
+        await broker.CreateAsync(name);
+        using IProducer<string, string> producer = await BeginTransactionAsync(name, name);
+        using KafkaCluster kafka = Connect(broker.Host);
+        GroupMember member = new(kafka, name, name, instance: null);
+        await member.JoinAsync();
+        await member.CommitAsync([new(0, 0)]);
+        await test(kafka, producer);
+        if (await KnownTransactions.DescribeAsync(kafka, name) is { State: "Ongoing" }) producer.AbortTransaction();
+        await member.LeaveAsync();
+        await broker.Api.CallAsync("DELETE", $"groups/{name}");
+    }
+
     /// <summary>Looks at one group as the console does, with a clock of its own.</summary>
     private sealed class Watch
     {
@@ -180,12 +250,11 @@ public sealed class LagCauseTests(ConsoleBroker broker)
 
         public async Task<GroupReport> RowAsync() => (await PageAsync()).Rows[0];
 
-        public Task<GroupPage> PageAsync(bool seesTransactions = true)
+        /// <param name="hidden">What the caller may not describe.</param>
+        public Task<GroupPage> PageAsync(params AclResourceType[] hidden)
         {
             _groups.Forget();
-            return _groups.PageAsync(
-                new ListQuery(_group, "condition", 0, 5), topic: null,
-                (type, _) => seesTransactions || type is AclResourceType.Group or AclResourceType.Topic);
+            return _groups.PageAsync(new ListQuery(_group, "condition", 0, 5), topic: null, (type, _) => !hidden.Contains(type));
         }
     }
 }

@@ -74,6 +74,14 @@ public class RebalanceHistoryTests
         Assert.Equal(0, _rig.Limits.Memory.RebalanceBytes);
     }
 
+    [Fact]
+    public void A_coordinator_keeps_a_few_histories_when_other_coordinators_have_used_up_the_room()
+    {
+        _rig.Limits.Memory.AddRebalances(4 << 20);
+        for (int i = 0; i < 9; i++) _rig.Ask(JoinOf(instance: "i", group: $"g{i}"), JoinV);
+        Assert.Equal([0, 1, 1, 1, 1, 1, 1, 1, 1], Enumerable.Range(0, 9).Select(i => Rows($"g{i}").Count));
+    }
+
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, false)]

@@ -13,6 +13,8 @@ internal readonly record struct UnreadRange(string Topic, int Partition, long Of
 /// </remarks>
 internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
 {
+    private volatile EndedHolds _ended = EndedHolds.None;
+
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>
@@ -34,6 +36,17 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
     public IEnumerable<ReadPosition> PositionsOf(IEnumerable<GroupReport> groups) => groups.Where(group => group.Members > 0)
         .SelectMany(PlacesOf).OrderByDescending(one => Math.Max(one.Place.StillMs, one.Place.WatchedMs))
         .Select(BacklogOf).OfType<Backlog>().Select(backlog => backlog.Position);
+
+    /// <summary>Call it with all groups whenever the holds are collected, so that the judge learns when a hold has ended.</summary>
+    public void NoteHolds(IEnumerable<GroupReport> all, Holds holds)
+    {
+        IEnumerable<(string, string)> held =
+            from report in all
+            from verdict in VerdictsOf(report, holds)
+            where verdict is { NeedsAttention: true, Cause: LagCause.OpenTransaction }
+            select (report.Id, verdict.Topic);
+        _ended = _ended.Next([.. held], NowMs);
+    }
 
     /// <summary>The worst verdict, from the records that are loaded. Null without lag or trouble, and for nodes of old versions.</summary>
     /// <param name="sees">Whether the caller may describe a transactional id or the cluster.</param>
@@ -92,8 +105,9 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
     private IEnumerable<LagVerdict> VerdictsOf(GroupReport group, Holds holds) => PlacesOf(group).Select(one =>
     {
         Backlog? backlog = BacklogOf(one);
-        LagVerdict verdict = LagRules.VerdictOf(one.Topic, one.Place, unread.Find(backlog), group.Members > 0, NowMs);
         Hold? hold = holds.At(backlog?.Position, one.Place.Reader);
+        LagPlace place = hold?.Transaction is null ? _ended.WithoutWait(group.Id, one.Topic, one.Place, NowMs) : one.Place;
+        LagVerdict verdict = LagRules.VerdictOf(one.Topic, place, unread.Find(backlog), group.Members > 0, NowMs);
         return LagCauses.Explain(verdict with { IsShared = group.Kind == GroupRoster.Share }, hold, group.State, NowMs);
     });
 

@@ -1,3 +1,5 @@
+using Chronik.Admin;
+
 namespace Chronik.WebConsole;
 
 /// <summary>Decides whether a group needs attention. All thresholds for that are here; docs/console.md repeats them.</summary>
@@ -14,8 +16,8 @@ internal static class LagRules
     /// </summary>
     public const long StandstillMs = 90_000;
 
-    /// <summary>A group is stuck when it waits at a transaction that has been open for this long. Most end within seconds.</summary>
-    public const long TransactionMs = 45_000;
+    /// <summary>A group is stuck when it waits at a transaction that has been open for this long.</summary>
+    public const long TransactionMs = TransactionWait.LongMs;
 
     /// <summary>A group is stuck when one of its partitions has had no leader for this long. An election takes seconds.</summary>
     public const long OfflineMs = 30_000;
@@ -30,7 +32,7 @@ internal static class LagRules
     public const long CommitGapMs = 15_000;
 
     /// <summary>A lag up to this size may be only markers of transactions.</summary>
-    public const int MarkersMax = 100;
+    public const int MarkersMax = TransactionWait.MarkersMax;
 
     /// <summary>A group catches up if it reads the waiting records this many times faster than they came, or within BehindMs.</summary>
     private const int CatchUpFactor = 2;

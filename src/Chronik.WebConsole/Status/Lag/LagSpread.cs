@@ -14,7 +14,11 @@ internal sealed class LagSpread(IReadOnlyList<long> writes, IReadOnlyList<long> 
     private const double FairLoadFactor = 1.5;
 
     /// <summary>True if a partition gets several times as many records as the others do on average.</summary>
-    public bool IsHot(int partition)
+    /// <remarks>
+    /// A consumer's work grows with the records, however small they are. A node's load grows with the bytes, so the lists of partitions
+    /// mark what is hot by bytes (<see cref="ClusterTraffic"/>).
+    /// </remarks>
+    public bool IsHotByRecords(int partition)
     {
         if (writes.Count < 2 || writes[partition] < WritesMin) return false;
         double othersAverage = (double)(writes.Sum() - writes[partition]) / (writes.Count - 1);

@@ -32,7 +32,7 @@ internal sealed record LagPlace(int Partition, long Offset, long Lag, long Still
     /// <summary>How many partitions that member reads.</summary>
     public int ReaderPartitions { get; init; }
 
-    /// <inheritdoc cref="LagSpread.IsHot"/>
+    /// <inheritdoc cref="LagSpread.IsHotByRecords"/>
     public bool IsHot { get; init; }
 
     /// <inheritdoc cref="LagSpread.IsReaderSlow"/>

@@ -76,7 +76,7 @@ internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress
             {
                 Reader = ClientName.Of(reader.Client, reader.Host),
                 ReaderPartitions = reader.Partitions.Count,
-                IsHot = spread?.IsHot(place.Partition) == true,
+                IsHot = spread?.IsHotByRecords(place.Partition) == true,
 
                 // A member that reads more than arrives may only have got a burst earlier.
                 IsReaderSlow = spread?.IsReaderSlow(place.Partition) == true && place.Rate * spanMs / 1000 < writes[place.Partition],
