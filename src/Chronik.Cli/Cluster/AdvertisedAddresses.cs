@@ -4,7 +4,8 @@ using Chronik.Metadata;
 
 namespace Chronik.Cli;
 
-/// <summary>Tries the address that each running node gives to clients. Only a client's machine can tell whether that works.</summary>
+/// <summary>Tries the address of each running node's first listener. Only a client's machine can tell whether that works.</summary>
+/// <remarks>Further listeners are often meant for other networks, so trying them would raise false alarms.</remarks>
 internal static class AdvertisedAddresses
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -24,7 +25,8 @@ internal static class AdvertisedAddresses
         });
 
     public static string Summary(TriedAddress[] tried) =>
-        $"tried from this machine: {tried.Count(one => one.Failure is null)} of {tried.Length} advertised address(es) take connections";
+        $"tried from this machine: {tried.Count(one => one.Failure is null)} of {tried.Length} advertised address(es) take connections"
+        + " (each running node's first listener only)";
 
     private static async Task<string?> FailureOfAsync(string address, CancellationToken stop)
     {

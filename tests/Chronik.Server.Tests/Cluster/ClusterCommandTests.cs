@@ -36,7 +36,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         node  state               rack   leaders  preferred  replicas  disk free           version  level  kafka
         1     live                d1/r1  2        2          3         1.0 GiB of 2.0 GiB  0.3.0    4      KAFKA
         2     draining (1 stuck)  -      1        0          2         ?                   ?        4      KAFKA
-        tried from this machine: 2 of 2 advertised address(es) take connections
+        tried from this machine: 2 of 2 advertised address(es) take connections (each running node's first listener only)
         standby 2 does not have everything yet; 5 records are missing
         moving t-1: 2 -> 1, 25 %, about 30 s
         filling t-1 on 1 from 2: 1 KiB of 4 KiB
