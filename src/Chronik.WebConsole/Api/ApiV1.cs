@@ -40,7 +40,7 @@ internal static class ApiV1
         Change(KafkaClients, "DELETE", "nodes/{node}/drain", "Use a drained node again",
             call => ClusterApi.DrainAsync(call, drains: false)),
         Get(Operators, "partitions", "The partitions of all topics", StatusJson.Default.PartitionPage, TopicsApi.AllPartitionsAsync,
-            [.. Paging, Order("name (the default), state, lag or size"), Problems, Internal]),
+            [.. Paging, Order("name (the default), state, lag, size, traffic, bytes-in or bytes-out"), Problems, Internal]),
     ];
 
     private static ApiRoute[] OfTopics() =>
@@ -52,7 +52,8 @@ internal static class ApiV1
             ApiJson.Default.TopicAnswer, TopicsApi.DescribeAsync),
         Change(KafkaClients, "DELETE", "topics/{topic}", "Delete a topic with its records", TopicChangesApi.DeleteAsync),
         Get(KafkaClients, "topics/{topic}/partitions", "The partitions of a topic",
-            StatusJson.Default.PartitionPage, TopicsApi.PartitionsAsync, [.. Paging, Problems]),
+            StatusJson.Default.PartitionPage, TopicsApi.PartitionsAsync,
+            [.. Paging, Order("name (the default), state, lag, size, traffic, bytes-in or bytes-out"), Problems]),
         Change(KafkaClients, "POST", "topics/{topic}/partitions", "Add partitions", ApiJson.Default.TopicGrowth, TopicChangesApi.GrowAsync),
         Get(KafkaClients, "topics/{topic}/settings", "The settings of a topic",
             ApiJson.Default.IReadOnlyListSettingRow, TopicsApi.SettingsAsync),

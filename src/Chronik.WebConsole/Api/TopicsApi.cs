@@ -13,6 +13,8 @@ internal static class TopicsApi
 {
     private const int BusiestShown = 5;
 
+    private static readonly string[] RateOrders = ["traffic", "bytes-in", "bytes-out"];
+
     public static async Task<TopicPage> ListAsync(ApiCall call)
     {
         ListQuery query = call.List;
@@ -71,8 +73,8 @@ internal static class TopicsApi
         TopicSettings.ReadAsync(call.Cluster, call.RequireTopic(AclOperation.DescribeConfigs).Name, explains: true);
 
     public static Task<PartitionPage> AllPartitionsAsync(ApiCall call) => PartitionsAsync(
-        call, call.List with { Order = call.Choice("order", otherwise: "name", "name", "state", "lag", "size") }, call.Flag("internal"),
-        call.Caller.SeesTopic);
+        call, call.List with { Order = call.Choice("order", otherwise: "name", ["name", "state", "lag", "size", .. RateOrders]) },
+        call.Flag("internal"), call.Caller.SeesTopic);
 
     /// <summary>Without Describe on the cluster, sizes are -1, and followers and rates are left out.</summary>
     public static async Task<PartitionPage> PartitionsAsync(ApiCall call)
@@ -88,10 +90,26 @@ internal static class TopicsApi
     private static async Task<PartitionPage> PartitionsAsync(ApiCall call, ListQuery query, bool withInternal, Func<string, bool> ofTopic)
     {
         Task<ClusterTraffic?> asked = TrafficAsync(call);
-        PartitionPage page = await call.Api.View.PartitionsAsync(query, call.Flag("problems"), withInternal, ofTopic);
+        ClusterTraffic? ranking = null;
+        if (RateOrders.Contains(query.Order))
+        {
+            call.Require(AclOperation.Describe, AclResource.Cluster);
+            ranking = await asked;
+        }
+
+        PartitionPage page =
+            await call.Api.View.PartitionsAsync(query, call.Flag("problems"), withInternal, ofTopic, ranking is null ? null : RateOf);
         if (await asked is not { } traffic) return page;
         MetadataImage image = call.Metadata;
         return page with { Rows = [.. page.Rows.Select(WithRates)], Busiest = [.. traffic.Busiest(image, IsListed).Take(BusiestShown)] };
+
+        double RateOf(TopicImage topic, int partition) => (query.Order, ranking!.Of(topic, partition)) switch
+        {
+            (_, null) => double.MaxValue, // Unknown rates come first, as in the list of topics.
+            ("bytes-in", { } rates) => rates.BytesIn,
+            ("bytes-out", { } rates) => rates.BytesOut,
+            (_, { } rates) => rates.RecordsIn,
+        };
 
         PartitionRow WithRates(PartitionRow row) => image.Topics.TryGetValue(row.Topic, out TopicImage? topic)
             ? row with { PerSecond = traffic.Of(topic, row.Partition), IsHot = traffic.IsHot(topic, row.Partition) }

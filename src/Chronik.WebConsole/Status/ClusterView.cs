@@ -60,7 +60,9 @@ internal sealed class ClusterView : IDisposable
     /// <param name="onlyProblems">True for only the partitions with problems, if they are sorted by name or state.</param>
     /// <param name="withInternal">Whether to include internal topics. Their partitions with problems are always included.</param>
     /// <param name="ofTopic">Chooses topics by their names.</param>
-    public async Task<PartitionPage> PartitionsAsync(ListQuery query, bool onlyProblems, bool withInternal, Func<string, bool> ofTopic)
+    /// <param name="rateOf">If given, the partitions are sorted by it, the highest first.</param>
+    public async Task<PartitionPage> PartitionsAsync(
+        ListQuery query, bool onlyProblems, bool withInternal, Func<string, bool> ofTopic, Func<TopicImage, int, double>? rateOf = null)
     {
         MetadataImage image = _node.Metadata;
         bool isRanked = query.Order is "lag" or "size";
@@ -69,6 +71,7 @@ internal sealed class ClusterView : IDisposable
         List<(TopicImage Topic, int Partition)> shown =
             withInternal || filtersProblems ? all : all.FindAll(one => !TopicNames.IsInternal(one.Topic.Name));
         if (query.Order == "state") shown = [.. shown.OrderByDescending(one => States.AlarmOf(image, one.Topic, one.Partition))];
+        if (rateOf is not null) shown = [.. shown.OrderByDescending(one => rateOf(one.Topic, one.Partition))];
         PartitionPage page = isRanked
             ? await PageByLagOrSizeAsync(image, shown, query).ConfigureAwait(false)
             : await PageInOrderAsync(image, shown, filtersProblems, query.Offset, query.Limit).ConfigureAwait(false);

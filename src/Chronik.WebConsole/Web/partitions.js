@@ -31,8 +31,8 @@ export const rateHints = {
   bytesOut: 'The bytes that consumers read each second, over the last 5 to 10 s',
 };
 
-const rateColumn = (title, figure, form) =>
-  ({ title, kind: 'n', hint: rateHints[figure], cell: row => html`<${Figure} value=${row.perSecond?.[figure]} form=${form} />` });
+const rateColumn = (title, order, figure, form) =>
+  ({ title, order, kind: 'n', hint: rateHints[figure], cell: row => html`<${Figure} value=${row.perSecond?.[figure]} form=${form} />` });
 
 const hot = row => row.isHot && html` <${Badge} kind="warn" title="Gets far more bytes than the other partitions of its topic">hot<//>`;
 
@@ -68,24 +68,33 @@ function PartitionTable({ page, topic, order, nothing }) {
       },
       { title: 'Start', kind: 'n', hint: 'The first offset', cell: row => html`<${Figure} value=${row.led?.start} />` },
       { title: 'End', kind: 'n', hint: 'The offset of the next record', cell: row => html`<${Figure} value=${row.led?.end} />` },
-      hasRates && rateColumn('Traffic', 'recordsIn', perSecond),
-      hasRates && rateColumn('In', 'bytesIn', bytesPerSecond),
-      hasRates && rateColumn('Out', 'bytesOut', bytesPerSecond),
+      hasRates && rateColumn('Traffic', 'traffic', 'recordsIn', perSecond),
+      hasRates && rateColumn('In', 'bytes-in', 'bytesIn', bytesPerSecond),
+      hasRates && rateColumn('Out', 'bytes-out', 'bytesOut', bytesPerSecond),
       { title: 'Size', kind: 'n', order: 'size', cell: row => html`<${Figure} value=${figures(row)?.size} form=${bytes} />` },
     ]} />
     <${Pager} page=${page} />`;
 }
 
+/**
+ * The broker finds problems only in the order of names.
+ * @param {Record<string, string | undefined>} params
+ */
+const orderOf = ({ problems, order }) => problems ? null : order ?? 'name';
+
 export function TopicPartitions({ name, params, children }) {
-  const page = usePolled(topicPath(name) + '/partitions', { offset: params.offset, problems: params.problems });
+  const order = orderOf(params);
+  const page = usePolled(topicPath(name) + '/partitions', { order, offset: params.offset, problems: params.problems });
   return html`
     <div class="tools between"><${Switch} name="problems" params=${params}>Only with problems<//>${children}</div>
-    <${Loaded} of=${page}>${data => html`<${PartitionTable} page=${data} topic=${name} nothing="No partition has a problem." />`}<//>`;
+    <${Loaded} of=${page}>${data => html`
+      <${PartitionTable} page=${data} topic=${name} order=${data.busiest && order} nothing="No partition has a problem." />`}
+    <//>`;
 }
 
 export function Partitions({ params }) {
   const { filter, offset, problems, internal } = params;
-  const order = problems ? null : params.order ?? 'name'; // The broker finds problems only in the order of names.
+  const order = orderOf(params);
   const page = usePolled('partitions', { filter, order, offset, problems, internal });
   const nothing = problems ? 'No partition has a problem.' : filter ? 'No partition has such a name.' : 'There is no topic yet.';
   return html`

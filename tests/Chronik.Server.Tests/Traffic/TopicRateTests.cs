@@ -34,6 +34,24 @@ public sealed class TopicRateTests(ConsoleBroker broker) : QueueSteps(broker)
     }
 
     [Fact]
+    public async Task Partitions_are_sorted_by_their_rates()
+    {
+        await Broker.CreateAsync("ranked", 3);
+        using KafkaClient client = await ClientListTests.ConnectAsync(Broker.Host, "ranker");
+        await ClientListTests.WriteAsync(client, "ranked", partition: 2);
+        await Eventually.TrueAsync(async () =>
+        {
+            await ClientListTests.WriteAsync(client, "ranked", partition: 2);
+            await client.CallAsync(KafkaClient.Produce("ranked", KafkaClient.Batch("a", "b", "c", "d", "e"), partition: 1), 9);
+            string[] firsts = await Task.WhenAll(FirstAsync("bytes-in"), FirstAsync("traffic"), FirstAsync("bytes-out"));
+            return firsts is ["2", "1", "0"];
+        });
+
+        async Task<string> FirstAsync(string order) =>
+            (await Broker.Api.GetAsync($"topics/ranked/partitions?order={order}&limit=1")).Texts("rows.0.partition");
+    }
+
+    [Fact]
     public async Task Metrics_have_the_bytes_of_a_topic_until_it_is_deleted()
     {
         await Broker.CreateAsync("metered");
