@@ -9,13 +9,15 @@ internal sealed record ClientPage(
     int Total, int Offset, IReadOnlyList<ClientRow> Rows, ClientLoad? Others, IReadOnlyList<SilentNode> Silent)
 {
     /// <summary>The first one is the default.</summary>
-    public static readonly string[] Orders = ["load", "name", "connections", "bytes-in", "bytes-out", "requests", "errors"];
+    public static readonly string[] Orders = ["load", "name", "connections", "bytes-in", "bytes-out", "requests", "errors", "throttled"];
 }
 
 internal sealed record SilentNode(int Node, string Why);
 
 /// <summary>All connections with the same names.</summary>
-/// <param name="Kind">client; console for the console's own connections; node for requests that another node forwards.</param>
+/// <param name="Kind">
+/// client; console for the console's own connections; node for requests that another node forwards; refused for failed logins.
+/// </param>
 /// <param name="Software">The client's library, as it calls itself; empty if it does not.</param>
 internal sealed record ClientRow(string Kind, string User, string ClientId, string Host, string Software, string Version, ClientLoad Load);
 
@@ -24,14 +26,18 @@ internal sealed record ClientRow(string Kind, string User, string ClientId, stri
 /// <param name="PerSecond">The average of the last 5 to 10 s.</param>
 /// <param name="Total">Since the client came into the nodes' lists.</param>
 /// <param name="LastError">Null if there was none.</param>
+/// <param name="PauseSeconds">
+/// What is left of the longest pause that a quota has set. 0 for 30 s after a pause; null if the client is not throttled.
+/// </param>
 internal sealed record ClientLoad(
-    IReadOnlyList<int> Nodes, int Connections, ClientFigures PerSecond, ClientFigures Total, ClientError? LastError)
+    IReadOnlyList<int> Nodes, int Connections, ClientFigures PerSecond, ClientFigures Total, ClientError? LastError, long? PauseSeconds)
 {
     /// <summary>Null for an empty list.</summary>
     public static ClientLoad? Sum(IReadOnlyList<ClientLoad> loads) => loads.Count == 0 ? null : new(
         [.. loads.SelectMany(load => load.Nodes).Distinct().Order()], loads.Sum(load => load.Connections),
         ClientFigures.Sum([.. loads.Select(load => load.PerSecond)]), ClientFigures.Sum([.. loads.Select(load => load.Total)]),
-        loads.Select(load => load.LastError).OfType<ClientError>().MinBy(error => error.SecondsAgo));
+        loads.Select(load => load.LastError).OfType<ClientError>().MinBy(error => error.SecondsAgo),
+        loads.Max(load => load.PauseSeconds));
 }
 
 /// <param name="Errors">Requests whose answer had an error, also for only one partition, or that ended their connection.</param>

@@ -58,11 +58,11 @@ internal sealed class ClientCommands(ClusterCommands cluster, Terminal terminal)
         string per = showsTotals ? "" : "/S";
         Table table = new(
             "CLIENT ID", "USER", "HOST", "SOFTWARE", "KIND", "NODES", "CONNECTIONS", $"IN{per}", $"OUT{per}", $"REQUESTS{per}",
-            $"ERRORS{per}", "LAST ERROR");
+            $"ERRORS{per}", "LAST ERROR", "THROTTLED");
         foreach (ClientRow row in page.Rows)
         {
             string software = $"{row.Software} {row.Version}".Trim();
-            table.Add([OrDash(row.ClientId), row.User, row.Host, OrDash(software), row.Kind, .. CellsOf(row.Load, showsTotals)]);
+            table.Add([OrDash(row.ClientId), OrDash(row.User), row.Host, OrDash(software), row.Kind, .. CellsOf(row.Load, showsTotals)]);
         }
 
         if (page.Others is { } others) table.Add(["-", "-", "-", "-", "others", .. CellsOf(others, showsTotals)]);
@@ -77,9 +77,16 @@ internal sealed class ClientCommands(ClusterCommands cluster, Terminal terminal)
         return
         [
             string.Join(',', load.Nodes), $"{load.Connections}", Bytes(figures.BytesIn), Bytes(figures.BytesOut), Number(figures.Requests),
-            Number(figures.Errors), load.LastError?.Name ?? "-",
+            Number(figures.Errors), load.LastError?.Name ?? "-", PauseOf(load),
         ];
     }
+
+    private static string PauseOf(ClientLoad load) => load.PauseSeconds switch
+    {
+        null => "-",
+        0 => "yes",
+        { } seconds => $"yes, {seconds} s left",
+    };
 
     /// <summary>With a unit for people, and in bytes for programs.</summary>
     private string Bytes(double bytes) => terminal.IsOutputRead ? Words.Size(bytes) : Number(bytes);

@@ -11,20 +11,18 @@ internal enum ClientKind
 
     /// <summary>Another node, which forwards the requests of its clients.</summary>
     Node,
+
+    /// <summary>A client whose login has failed. It has no user.</summary>
+    Refused,
 }
 
-/// <summary>Connections with equal names count as one client.</summary>
-internal sealed record ClientLabel(ClientKind Kind, string User, string ClientId, string Host, string Software, string Version)
+/// <summary>The key of a row in the <see cref="ClientTable"/>: connections with equal keys count as one client.</summary>
+internal sealed record ClientKey(ClientKind Kind, string User, string ClientId, string Host, string Software, string Version)
 {
-    /// <summary>Clients choose their names, and each may have 32 KiB.</summary>
-    public const int LengthMax = 128;
-
-    public static string Cut(string text)
-    {
-        if (text.Length <= LengthMax) return text;
-        int length = char.IsHighSurrogate(text[LengthMax - 1]) ? LengthMax - 1 : LengthMax;
-        return string.Concat(text.AsSpan(0, length), "…");
-    }
+    /// <summary>Cleans the names that a client has chosen: each may have 32 KiB.</summary>
+    public static ClientKey Of(ClientKind kind, string user, string clientId, string host, (string Name, string Version) software) => new(
+        kind, ClientText.Clean(user), ClientText.Clean(clientId), host, ClientText.Clean(software.Name),
+        ClientText.Clean(software.Version));
 }
 
 /// <param name="Errors">Requests whose answer had an error, or that ended their connection.</param>
@@ -43,8 +41,9 @@ internal readonly record struct ClientCounts(long BytesIn, long BytesOut, long R
 }
 
 /// <summary>What a client has done on this node.</summary>
-/// <param name="Name">Null for the sum of the clients that have fallen out of the table.</param>
+/// <param name="Key">Null for the sum of the clients that have fallen out of the table.</param>
 /// <param name="Recent">The part of the total that falls into the last <paramref name="RecentTime"/>.</param>
+/// <param name="PauseLeft">What is left of a quota's pause; null if no quota has paused the client lately.</param>
 internal sealed record ClientUse(
-    ClientLabel? Name, int Connections, ClientCounts Total, ClientCounts Recent, TimeSpan RecentTime, KafkaError LastError,
-    TimeSpan SinceLastError);
+    ClientKey? Key, int Connections, ClientCounts Total, ClientCounts Recent, TimeSpan RecentTime, KafkaError LastError,
+    TimeSpan SinceLastError, TimeSpan? PauseLeft);

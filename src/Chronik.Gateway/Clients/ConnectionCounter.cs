@@ -6,19 +6,27 @@ namespace Chronik.Gateway.Clients;
 /// The counts of one connection. Only the connection's thread writes them, so they need no atomic operation. The
 /// <see cref="ClientTable"/> collects them from time to time.
 /// </summary>
-internal sealed class ConnectionCounter(ClientLabel name)
+internal sealed class ConnectionCounter(ClientKey key)
 {
     private long _bytesIn;
     private long _bytesOut;
     private long _requests;
     private long _errors;
+    private long _pausedUntil;
     private volatile KafkaError _lastError;
     private ClientCounts _collected;
 
     /// <summary>Guarded by the table's lock.</summary>
-    public ClientLabel Name { get; set; } = name;
+    public ClientKey Key { get; set; } = key;
 
     public KafkaError LastError => _lastError;
+
+    /// <summary>The end of the last pause that a quota has set, as a timestamp of the table's clock; 0 if there was none.</summary>
+    public long PausedUntil
+    {
+        get => Volatile.Read(ref _pausedUntil);
+        set => Volatile.Write(ref _pausedUntil, value);
+    }
 
     /// <summary>Counts one request.</summary>
     public void Count(int bytesIn, int bytesOut, KafkaError error)
@@ -31,7 +39,9 @@ internal sealed class ConnectionCounter(ClientLabel name)
         Volatile.Write(ref _errors, _errors + 1);
     }
 
-    /// <summary>Returns what was counted since the last call. Call it under the table's lock.</summary>
+    /// <summary>
+    /// Returns the bytes, requests and errors of this connection that the table has not collected yet. The caller holds the table's lock.
+    /// </summary>
     public ClientCounts Collect()
     {
         ClientCounts before = _collected;

@@ -11,9 +11,11 @@ internal readonly record struct ClientName(string ClientId, string Host)
 /// <summary>What this node has lately seen of the clients that can hold up a group. It has a fixed size. Thread-safe.</summary>
 internal sealed class ClientNotes
 {
+    /// <summary>How long a client still counts as throttled after its pause: it may work for a while before the next one.</summary>
+    public const long ThrottledForMs = 30_000;
+
     private const int ProducersMax = 4_000;
     private const int ThrottledMax = 200;
-    private const long ThrottledForMs = 30_000; // After its pause, a client may read for a while before the next one.
 
     private readonly Newest<long, ClientName> _producers = new(ProducersMax);
     private readonly Newest<ClientName, long> _throttledUntilMs = new(ThrottledMax);

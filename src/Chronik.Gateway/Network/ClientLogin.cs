@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using Chronik.Gateway.Clients;
 using Chronik.Gateway.Transport;
 using Chronik.Model;
 using Chronik.Protocol;
@@ -37,6 +38,7 @@ internal sealed class ClientLogin
     private readonly KafkaConnection _connection;
     private readonly SaslOptions _options;
     private readonly SaslSession _session;
+    private string _clientId = ""; // Of the last request before the login.
 
     public ClientLogin(KafkaConnection connection, SaslOptions options)
     {
@@ -165,6 +167,7 @@ internal sealed class ClientLogin
 
         KafkaReader reader = new(frame, Services.Limits.MaxRequestElements);
         RequestHeader header = RequestDecoder.ReadHeader(ref reader);
+        _clientId = ClientText.Clean(header.ClientId ?? "");
         (IResponseMessage? response, short responseVersion) = Answer((ApiKey)key, version, ref reader, apiVersions);
         if (response is null) return null;
         int begin = writer.BeginFrame();
@@ -241,5 +244,13 @@ internal sealed class ClientLogin
         await _connection.Output.WriteAsync(bytes, cancellation).ConfigureAwait(false);
     }
 
-    private void LogFailure(string reason) => Services.LoginLog.Failed(_connection.Client, reason);
+    private void LogFailure(string reason)
+    {
+        Services.LoginLog.Failed(_connection.Client, reason);
+        if (_session.Identity is not null) return; // A client that logs in again has a row, which counts the failed request.
+
+        // The row has no user, because the name is not proven, and may be a password in the wrong field.
+        ClientKey key = ClientKey.Of(ClientKind.Refused, user: "", _clientId, _connection.Client.Host, _connection.Software);
+        Services.Metrics.ClientTable.CountFailedLogin(key);
+    }
 }

@@ -69,6 +69,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
         if (request.Response is ReadKeysResponse reads)
             pause = Math.Max(pause, CountForPause(request, QuotaKeys.ConsumerByteRate, reads.Answers.Sum(part => part.Batches.Length)));
         if (pause == 0) return;
+        request.PauseMs = pause;
         if (request.Response is IThrottledResponse answer) answer.ThrottleTimeMs = (int)Math.Min(pause, int.MaxValue);
         connection.Pause(TimeSpan.FromMilliseconds(pause));
         connection.Services.Metrics.CountThrottle("quota");

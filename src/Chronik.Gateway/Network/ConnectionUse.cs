@@ -14,19 +14,20 @@ internal sealed class ConnectionUse
     private readonly KafkaConnection _connection;
     private readonly ClientTable _table;
     private readonly ConnectionCounter _counter;
-    private string? _clientIdStart; // Null until a request has named a client id.
+    private string? _clientId; // As in the key. Null until a request has named a client id.
 
     public ConnectionUse(KafkaConnection connection)
     {
         _connection = connection;
         _table = connection.Services.Metrics.ClientTable;
-        _counter = _table.Open(NameOf("", isForwarded: false));
+        _counter = _table.Open(KeyOf("", isForwarded: false));
     }
 
     /// <summary>Counts a request that was answered or given up.</summary>
     public void Count(Request request, int bytesOut)
     {
         if (request.IsDecoded && MayChangeName(request)) Rename(request);
+        if (request.PauseMs > 0) _table.NotePause(_counter, TimeSpan.FromMilliseconds(request.PauseMs));
         _counter.Count(LengthPrefixBytes + request.Size, bytesOut, request.IsDone ? ErrorOf(request) : KafkaError.None);
     }
 
@@ -36,24 +37,23 @@ internal sealed class ConnectionUse
     private static KafkaError ErrorOf(Request request) =>
         request.CloseReason is null ? ResponseErrors.FirstIn(request.Response) : KafkaError.NetworkException;
 
-    // One character more than a name keeps, because that decides whether it is cut.
-    private static ReadOnlySpan<char> StartOf(string clientId) => clientId.AsSpan(0, Math.Min(clientId.Length, ClientLabel.LengthMax + 1));
+    private bool MayChangeName(Request request) => request.Api == ApiKey.ApiVersions || !IsCurrent(request.ClientId);
 
-    private bool MayChangeName(Request request) =>
-        _clientIdStart is null || request.Api == ApiKey.ApiVersions || !StartOf(request.ClientId).SequenceEqual(_clientIdStart);
+    // Cleaning changes only odd client ids, so the first comparison spares the others that work.
+    private bool IsCurrent(string clientId) => clientId == _clientId || ClientText.Clean(clientId) == _clientId;
 
     private void Rename(Request request)
     {
         bool isForwarded = _connection.Principal != InProcess.Principal && _connection.Quota.IsExempt(request);
-        _table.Rename(_counter, NameOf(request.ClientId, isForwarded), isFirstName: _clientIdStart is null);
-        _clientIdStart = StartOf(request.ClientId).ToString();
+        ClientKey key = KeyOf(request.ClientId, isForwarded);
+        _table.Rename(_counter, key, isFirstName: _clientId is null);
+        _clientId = key.ClientId;
     }
 
-    private ClientLabel NameOf(string clientId, bool isForwarded)
+    private ClientKey KeyOf(string clientId, bool isForwarded)
     {
         ClientKind kind = isForwarded ? ClientKind.Node : ClientKind.Client;
-        return new ClientLabel(
-            _connection.IsOfConsole ? ClientKind.Console : kind, ClientLabel.Cut(_connection.Principal.Name), ClientLabel.Cut(clientId),
-            _connection.Client.Host, ClientLabel.Cut(_connection.Software.Name), ClientLabel.Cut(_connection.Software.Version));
+        if (_connection.IsOfConsole) kind = ClientKind.Console;
+        return ClientKey.Of(kind, _connection.Principal.Name, clientId, _connection.Client.Host, _connection.Software);
     }
 }

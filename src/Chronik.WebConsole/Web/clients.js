@@ -1,17 +1,22 @@
 // The clients of the whole cluster, and their load.
 import { html } from './html.js';
 import { usePolled } from './api.js';
-import { bytes, bytesPerSecond, count, duration, perSecond } from './format.js';
+import { bytes, bytesPerSecond, count, duration, known, perSecond } from './format.js';
 import { Badge, Filter, Heading, Loaded, Pager, Soft, Table } from './parts.js';
 
 /** @typedef {{bytesIn: number, bytesOut: number, requests: number, errors: number}} Figures */
 /** @typedef {{name: string, secondsAgo: number}} LastError */
-/** @typedef {{nodes: number[], connections: number, perSecond: Figures, total: Figures, lastError: ?LastError}} Load */
+/**
+ * @typedef {{nodes: number[], connections: number, perSecond: Figures, total: Figures, lastError: ?LastError, pauseSeconds: ?number}} Load
+ */
 /** @typedef {{kind: string, user?: string, clientId?: string, host?: string, software?: string, version?: string, load: Load}} Client */
 /** @typedef {{rows: Client[], others: ?Load, silent: {node: number, why: string}[]}} ClientPage */
 
 /** @type {Record<string, string>} */
-const marks = { console: 'The console or its API, for this user', node: 'Another node, which forwards requests of its clients' };
+const marks = {
+  console: 'The console or its API, for this user', node: 'Another node, which forwards requests of its clients',
+  refused: "Its login has failed. The node's log has the reason.",
+};
 
 /** @param {unknown} text */
 const below = text => html`<small class="reason">${text}</small>`;
@@ -22,6 +27,10 @@ const nameOf = ({ kind, clientId, software, version }) => kind === 'others'
   : html`
     <bdi>${clientId || html`<${Soft}>no client id<//>`}</bdi> ${marks[kind] && html`<${Badge} title=${marks[kind]}>${kind}<//>`}
     ${below(`${software} ${version}`)}`;
+
+/** @param {Client} client */
+const pauseOf = ({ load: { pauseSeconds } }) => known(pauseSeconds) && html`
+  <${Badge} kind="warn">throttled<//>${pauseSeconds > 0 && below(`${duration(pauseSeconds)} left`)}`;
 
 /**
  * A column with a rate, and the total below it.
@@ -52,6 +61,7 @@ const columns = [
     title: 'Last error',
     cell: ({ load: { lastError } }) => lastError && html`${lastError.name}${below(`${duration(lastError.secondsAgo)} ago`)}`,
   },
+  { title: 'Quota', order: 'throttled', hint: 'A quota pauses the client now, or did in the last 30 s', cell: pauseOf },
 ];
 
 /** @param {Client} client */

@@ -10,6 +10,20 @@ public sealed class ClientBrowserTests(ConsoleBroker broker, Browser browser)
 {
     [ChromiumFact(needsAxe: true)]
     [Trait("Tier", "2")]
+    public async Task A_client_that_a_quota_pauses_is_marked()
+    {
+        await broker.CreateAsync("drips");
+        await broker.Api.CallAsync("PATCH", "quotas", new { clientId = "dripper", limits = new { producer_byte_rate = "1000" } });
+        using KafkaClient client = await ClientListTests.ConnectAsync(broker.Host, "dripper");
+        await client.CallAsync(KafkaClient.Produce("drips", KafkaClient.Batch(new string('x', 200_000))), 9);
+        await using Tab tab = await browser.OpenAsync(broker.Host.HttpAddress, "#/clients?filter=dripper");
+        await tab.ShowsAsync("dripper", "throttled", " left");
+        Assert.Empty(await tab.FindingsAsync());
+        await broker.Api.CallAsync("PATCH", "quotas", new { clientId = "dripper", limits = new { producer_byte_rate = (string?)null } });
+    }
+
+    [ChromiumFact(needsAxe: true)]
+    [Trait("Tier", "2")]
     public async Task A_busy_client_and_its_hot_partition_are_named()
     {
         const string Name = "<b>tracker</b>";
@@ -30,6 +44,8 @@ public sealed class ClientBrowserTests(ConsoleBroker broker, Browser browser)
             await ClientListTests.WriteAsync(client, "taps");
             return await tab.Page.Locator("tbody tr:first-child .badge:text-is('hot')").CountAsync() == 1;
         });
+        await tab.Page.Locator("thead a:text-is('In')").ClickAsync();
+        await tab.Page.Locator("th[aria-sort=descending]:has-text('In')").WaitForAsync();
         Assert.Empty(await tab.FindingsAsync());
     }
 }

@@ -4,6 +4,7 @@ using Chronik.Gateway.Clients;
 using Chronik.Gateway.Tests;
 using Chronik.Metadata;
 using Chronik.Protocol.Messages;
+using Chronik.Security.Tests;
 using Chronik.Server.Tests.Api;
 using Chronik.Server.Tests.Logins;
 using Chronik.Server.Tests.Metrics;
@@ -77,6 +78,43 @@ public sealed class ClientListTests(ConsoleBroker broker)
             page => page.At("rows.0.load").Texts("total.requests", "total.errors", "lastError.name") == "2 1 NetworkException");
     }
 
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(0)]
+    public async Task A_client_that_a_quota_pauses_is_throttled(short acks)
+    {
+        string name = $"capped{acks}";
+        await broker.CreateAsync(name);
+        await broker.Api.CallAsync("PATCH", "quotas", new { clientId = name, limits = new { producer_byte_rate = "1000" } });
+        using KafkaClient client = await ConnectAsync(broker.Host, name), free = await ConnectAsync(broker.Host, $"{name}-free");
+        await WriteAsync(free, name);
+        await client.SendAsync(KafkaClient.Produce(name, KafkaClient.Batch(new string('x', 200_000)), acks: acks), 9, acks != 0);
+        JsonElement page =
+            await broker.Api.UntilAsync($"clients?filter={name}&order=throttled", all => all.Text("rows.0.load.pauseSeconds") is not null);
+        Assert.Equal($"{name} {name}-free -", page.Texts("rows.0.clientId", "rows.1.clientId", "rows.1.load.pauseSeconds"));
+        Assert.Matches(@"\tyes, \d+ s left\n.*\t-\n$", (await RunAsync(broker.Host, $"--filter {name} --sort throttled")).Output);
+        await broker.Api.CallAsync("PATCH", "quotas", new { clientId = name, limits = new { producer_byte_rate = (string?)null } });
+    }
+
+    [Fact]
+    public async Task A_client_with_a_wrong_password_is_listed_without_a_user()
+    {
+        await using LoginHost secured = await LoginHost.StartAsync();
+        await secured.AddUserAsync("anna", "right");
+        foreach (string password in (string[])["right", "wrong", "wrong"])
+        {
+            using KafkaClient client = await ConnectAsync(secured.Host, "forgetful");
+            await client.LogInAsync(new ScramClient(ScramMechanism.Sha512, "anna", password));
+        }
+
+        using ApiClient api = new(secured.Host, "anna:right");
+        JsonElement row = (await api.GetAsync("clients?filter=forgetful&order=errors")).At("rows.0");
+        Assert.Equal(
+            "refused forgetful 127.0.0.1 till 2 SaslAuthenticationFailed",
+            row.Texts("kind", "clientId", "host", "software", "load.total.errors", "load.lastError.name"));
+        Assert.Equal("", row.Text("user"));
+    }
+
     [Fact]
     public async Task Only_the_real_console_is_marked()
     {
@@ -89,15 +127,15 @@ public sealed class ClientListTests(ConsoleBroker broker)
     }
 
     [Fact]
-    public async Task The_command_cuts_and_escapes_names()
+    public async Task The_command_cuts_and_cleans_names()
     {
         using KafkaClient client = await ConnectAsync(broker.Host, "odd\u001b[2J\t" + new string('y', 30_000));
         await broker.Api.UntilAsync("clients?filter=odd", page => page.Text("total") == "1");
         (int code, string output, string errors) = await RunAsync(broker.Host, "--filter odd --totals --sort requests");
         Assert.Equal((0, ""), (code, errors));
-        Assert.Matches(@"^odd\\x1b\[2J\\\w+?y{120}…\tANONYMOUS\t127.0.0.1\ttill 1.2\tclient\t1\t1\t\d+\t\d+\t1\t0\t-\n$", output);
+        Assert.Matches(@"^odd\?\[2J\?y{151}…y{40}\tANONYMOUS\t127.0.0.1\ttill 1.2\tclient\t1\t1\t\d+\t\d+\t1\t0\t-\t-\n$", output);
         (_, output, _) = await RunAsync(broker.Host, "--filter odd --json");
-        Assert.Equal(ClientLabel.LengthMax + 1, JsonElement.Parse(output).Text("rows.0.clientId")!.Length);
+        Assert.Equal(200, JsonElement.Parse(output).Text("rows.0.clientId")!.Length);
         Assert.Equal(2, (await RunAsync(broker.Host, "--sort age")).Code);
         Assert.Equal(2, (await RunAsync(broker.Host, "--limit 201")).Code);
     }
@@ -117,6 +155,7 @@ public sealed class ClientListTests(ConsoleBroker broker)
         await nobody.RefusedAsync(HttpStatusCode.Unauthorized, "GET", "clients");
         await watcher.RefusedAsync(HttpStatusCode.Forbidden, "GET", "clients");
         await watcher.RefusedAsync(HttpStatusCode.Forbidden, "GET", "topics?order=bytes-in");
+        await watcher.RefusedAsync(HttpStatusCode.Forbidden, "GET", "topics/watched/partitions?order=bytes-in");
         Assert.Null((await watcher.GetAsync("topics/watched")).Text("topic.perSecond"));
         Assert.Equal("- -", (await watcher.GetAsync("topics/watched/partitions")).Texts("rows.0.perSecond", "busiest"));
         await AllowAsync(AclResourceType.Cluster, AclRule.ClusterName);

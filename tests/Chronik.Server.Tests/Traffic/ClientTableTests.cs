@@ -81,11 +81,43 @@ public sealed class ClientTableTests
     }
 
     [Fact]
+    public void A_client_is_throttled_during_its_pause_and_a_little_longer()
+    {
+        ConnectionCounter paused = _table.Open(Named("paused"));
+        _table.NotePause(paused, TimeSpan.FromSeconds(60));
+        paused.Count(100, 10, KafkaError.None);
+        for (int i = 0; i < 4; i++) Step();
+        Visit("busy", 50_000);
+        Assert.Equal([("busy", null), ("paused", 40)], Answer().Rows.Select(row => (row.ClientId, row.Load.PauseSeconds)));
+        Assert.Equal("paused", Answer(order: "throttled").Rows[0].ClientId);
+        _table.Rename(paused, Named("innocent"), isFirstName: false);
+        Assert.Null(Answer("innocent").Rows[0].Load.PauseSeconds);
+        for (int i = 0; i < 13; i++) Step();
+        Assert.Equal(0, Answer("paused").Rows[0].Load.PauseSeconds);
+        Step();
+        Assert.Null(Answer("paused").Rows[0].Load.PauseSeconds);
+    }
+
+    [Fact]
+    public void A_flood_of_failed_logins_displaces_no_client_and_is_forgotten()
+    {
+        for (int i = 0; i < ClientTable.RowsMax; i++) _table.Open(Named($"{i}"));
+        Step();
+        for (int i = 0; i < Flood; i++) _table.CountFailedLogin(Named($"{i}") with { Kind = ClientKind.Refused });
+        ILookup<ClientKind?, ClientUse> kinds = _table.Report().ToLookup(use => use.Key?.Kind);
+        Assert.Equal(ClientTable.RowsMax, kinds[ClientKind.Client].Count());
+        Assert.Equal(ClientTable.RefusedRowsMax, kinds[ClientKind.Refused].Count());
+        Assert.Equal(Flood - ClientTable.RefusedRowsMax, Assert.Single(kinds[null]).Total.Errors);
+        _time.Advance(ClientTable.KeptFor);
+        Step();
+        Assert.Equal(ClientTable.RowsMax, _table.Report().Count);
+    }
+
+    [Fact]
     public void An_answer_with_the_longest_names_fits_between_nodes()
     {
-        string name = ClientLabel.Cut(new string('<', ClientLabel.LengthMax - 1) + "😀😀");
-        Assert.EndsWith("<…", name, StringComparison.Ordinal);
-        for (int i = 0; i < NodeAnswer.RowsMax; i++) _table.Open(new ClientLabel(ClientKind.Client, name, name, $"{i}", name, name));
+        string name = new('<', 30_000);
+        for (int i = 0; i < NodeAnswer.RowsMax; i++) _table.Open(ClientKey.Of(ClientKind.Client, name, name, $"{i}", (name, name)));
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(new NodeAnswer { Clients = Answer() }, StatusJson.Default.NodeAnswer);
         Assert.InRange(json.Length, NodeAnswer.BytesMax / 2, NodeAnswer.BytesMax);
     }
@@ -104,10 +136,11 @@ public sealed class ClientTableTests
         Assert.Equal([new(2, "its version does not list clients"), new(3, "it is too slow")], page.Silent);
     }
 
-    private static ClientLabel Named(string clientId) => new(ClientKind.Client, "anna", clientId, "127.0.0.1", "", "");
+    private static ClientKey Named(string clientId) => new(ClientKind.Client, "anna", clientId, "127.0.0.1", "", "");
 
-    private ClientList Answer(string filter = "") => ClusterClients.OfNode(
-        new NodeId(1), _table.Report(), new NodeRequest { About = NodeRequest.Clients, Filter = filter }, NodeAnswer.RowsMax);
+    private ClientList Answer(string filter = "", string order = "load") => ClusterClients.OfNode(
+        new NodeId(1), _table.Report(), new NodeRequest { About = NodeRequest.Clients, Filter = filter, Order = order },
+        NodeAnswer.RowsMax);
 
     private void Visit(string clientId, int bytes, KafkaError error = KafkaError.None)
     {

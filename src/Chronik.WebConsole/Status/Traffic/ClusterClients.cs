@@ -12,7 +12,7 @@ internal sealed record ClientList(IReadOnlyList<ClientRow> Rows, ClientLoad? Oth
 /// <summary>Collects the clients of all nodes with one request to each.</summary>
 internal static class ClusterClients
 {
-    private const int RowBytes = 450; // The estimated size of a row in JSON, without its names.
+    private const int RowBytes = 475; // The estimated size of a row in JSON, without its names.
     private const int EscapeBytes = 6; // The size of \u0000.
 
     public static async Task<ClientPage> PageAsync(ChronikNode node, ListQuery query)
@@ -40,8 +40,8 @@ internal static class ClusterClients
     public static ClientList OfNode(NodeId node, IReadOnlyList<ClientUse> uses, NodeRequest request, int most)
     {
         List<ClientRow> rows = [];
-        List<ClientLoad> others = [.. uses.Where(use => use.Name is null).Select(use => LoadOf(node, use))];
-        IEnumerable<ClientRow> matching = uses.Where(use => use.Name is not null).Select(use => RowOf(use.Name!, LoadOf(node, use)))
+        List<ClientLoad> others = [.. uses.Where(use => use.Key is null).Select(use => LoadOf(node, use))];
+        IEnumerable<ClientRow> matching = uses.Where(use => use.Key is not null).Select(use => RowOf(use.Key!, LoadOf(node, use)))
             .Where(row => NamesOf(row).Any(name => name.Contains(request.Filter, StringComparison.OrdinalIgnoreCase)));
         long bytes = 0;
         foreach (ClientRow row in Sorted(matching, request.Order))
@@ -59,9 +59,16 @@ internal static class ClusterClients
     /// <summary>Clients with equal rates are sorted by their totals, so one that has just stopped comes before the idle ones.</summary>
     private static IEnumerable<ClientRow> Sorted(IEnumerable<ClientRow> rows, string? order)
     {
-        return rows.OrderByDescending(row => order == "connections" ? row.Load.Connections : 0)
+        return rows.OrderByDescending(row => RankOf(row.Load))
             .ThenByDescending(row => FigureOf(row.Load.PerSecond)).ThenByDescending(row => FigureOf(row.Load.Total))
             .ThenBy(row => row.ClientId, StringComparer.Ordinal).ThenBy(row => string.Join(' ', NamesOf(row)), StringComparer.Ordinal);
+
+        long RankOf(ClientLoad load) => order switch
+        {
+            "connections" => load.Connections,
+            "throttled" => load.PauseSeconds ?? -1,
+            _ => 0,
+        };
 
         double FigureOf(ClientFigures figures) => order switch
         {
@@ -74,12 +81,13 @@ internal static class ClusterClients
         };
     }
 
-    private static ClientRow RowOf(ClientLabel name, ClientLoad load) =>
-        new(name.Kind.ToString().ToLowerInvariant(), name.User, name.ClientId, name.Host, name.Software, name.Version, load);
+    private static ClientRow RowOf(ClientKey key, ClientLoad load) =>
+        new(key.Kind.ToString().ToLowerInvariant(), key.User, key.ClientId, key.Host, key.Software, key.Version, load);
 
     private static ClientLoad LoadOf(NodeId node, ClientUse use) => new(
         [node.Value], use.Connections, FiguresOf(use.Recent, NodeTraffic.SecondsOf(use.RecentTime)), FiguresOf(use.Total, divisor: 1),
-        use.LastError == KafkaError.None ? null : new ClientError(use.LastError.ToString(), (long)use.SinceLastError.TotalSeconds));
+        use.LastError == KafkaError.None ? null : new ClientError(use.LastError.ToString(), (long)use.SinceLastError.TotalSeconds),
+        use.PauseLeft is { } left ? (long)Math.Ceiling(left.TotalSeconds) : null);
 
     private static ClientFigures FiguresOf(ClientCounts counts, double divisor) =>
         ClientFigures.Rounded(counts.BytesIn / divisor, counts.BytesOut / divisor, counts.Requests / divisor, counts.Errors / divisor);
