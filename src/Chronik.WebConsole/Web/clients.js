@@ -1,7 +1,7 @@
 // The clients of the whole cluster, and their load.
 import { html } from './html.js';
 import { usePolled } from './api.js';
-import { bytes, bytesPerSecond, count, duration, known, perSecond } from './format.js';
+import { bytes, bytesPerSecond, count, duration, perSecond } from './format.js';
 import { Badge, Filter, Heading, Loaded, Pager, Soft, Table } from './parts.js';
 
 /** @typedef {{bytesIn: number, bytesOut: number, requests: number, errors: number}} Figures */
@@ -29,7 +29,7 @@ const nameOf = ({ kind, clientId, software, version }) => kind === 'others'
     ${below(`${software} ${version}`)}`;
 
 /** @param {Client} client */
-const pauseOf = ({ load: { pauseSeconds } }) => known(pauseSeconds) && html`
+const pauseOf = ({ load: { pauseSeconds } }) => typeof pauseSeconds === 'number' && html`
   <${Badge} kind="warn">throttled<//>${pauseSeconds > 0 && below(`${duration(pauseSeconds)} left`)}`;
 
 /**
@@ -40,7 +40,7 @@ const pauseOf = ({ load: { pauseSeconds } }) => known(pauseSeconds) && html`
  * @param {boolean} isBytes
  */
 const rateColumn = (title, order, figure, isBytes) => ({
-  title, order, kind: 'n changing', hint: 'The average of the last 5 to 10 s, and the total',
+  title, order, kind: isBytes ? 'n changing' : 'n', hint: 'The average of the last 5 to 10 s, and the total',
   cell: (/** @type {Client} */ { load }) =>
     html`${(isBytes ? bytesPerSecond : perSecond)(load.perSecond[figure])}${below((isBytes ? bytes : count)(load.total[figure]))}`,
 });
