@@ -12,6 +12,9 @@ internal sealed class ClientTable(TimeProvider time)
     public const int RowsMax = 2000;
     public const int RefusedRowsMax = 100;
 
+    /// <summary>How long a client still counts as throttled after its pause: it may work for a while before the next one.</summary>
+    public const long ThrottledForMs = 30_000;
+
     /// <summary>How long a client without a connection stays.</summary>
     public static readonly TimeSpan KeptFor = TimeSpan.FromMinutes(5);
 
@@ -115,7 +118,7 @@ internal sealed class ClientTable(TimeProvider time)
         if (row.PausedUntil == 0) return null;
         TimeSpan left = time.GetElapsedTime(now, row.PausedUntil);
         if (left > TimeSpan.Zero) return left;
-        return -left.TotalMilliseconds < ClientNotes.ThrottledForMs ? TimeSpan.Zero : null;
+        return -left.TotalMilliseconds < ThrottledForMs ? TimeSpan.Zero : null;
     }
 
     private bool IsOver(Row row, long now) => row.IsEmpty || time.GetElapsedTime(row.SeenAt, now) > KeptFor;

@@ -1,3 +1,4 @@
+using Chronik.Gateway.Clients;
 using Chronik.Model;
 
 namespace Chronik.Gateway;
@@ -11,9 +12,6 @@ internal readonly record struct ClientName(string ClientId, string Host)
 /// <summary>What this node has lately seen of the clients that can hold up a group. It has a fixed size. Thread-safe.</summary>
 internal sealed class ClientNotes
 {
-    /// <summary>How long a client still counts as throttled after its pause: it may work for a while before the next one.</summary>
-    public const long ThrottledForMs = 30_000;
-
     private const int ProducersMax = 4_000;
     private const int ThrottledMax = 200;
 
@@ -25,7 +23,7 @@ internal sealed class ClientNotes
         [.. _throttledUntilMs.All().Where(one => one.Value > Environment.TickCount64).Select(one => one.Key).Distinct()];
 
     public void NoteThrottledFetch(ClientName client, long pauseMs) =>
-        _throttledUntilMs.Set(client, Environment.TickCount64 + pauseMs + ThrottledForMs);
+        _throttledUntilMs.Set(client, Environment.TickCount64 + pauseMs + ClientTable.ThrottledForMs);
 
     public void NoteTransactionalProducer(long producerId, ClientName client) => _producers.Set(producerId, client);
 
