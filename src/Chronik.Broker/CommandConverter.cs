@@ -17,6 +17,7 @@ internal sealed class CommandConverter : JsonConverter<MetadataCommand>
         ["create-topics"] = typeof(CreateTopics),
         ["restore-topics"] = typeof(RestoreTopics),
         ["delete-topics"] = typeof(DeleteTopics),
+        ["restart-import"] = typeof(RestartImport),
         ["create-partitions"] = typeof(CreatePartitions),
         ["alter-configs"] = typeof(AlterConfigs),
         ["incremental-alter-configs"] = typeof(IncrementalAlterConfigs),

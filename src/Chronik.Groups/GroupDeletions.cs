@@ -106,9 +106,8 @@ internal sealed class GroupDeletions(GroupTable table)
             {
                 foreach ((int partition, CommittedOffset offset) in offsets)
                 {
-                    bool isOfOtherTopic = offset.TopicId != TopicId.None && topicId != TopicId.None && offset.TopicId != topicId;
                     TopicPartition key = new(topic, partition);
-                    if (!isOfOtherTopic && !group.Offsets.IsInFlight(key)) toDelete.Add(key);
+                    if (!offset.IsOfOtherTopic(topicId) && !group.Offsets.IsInFlight(key)) toDelete.Add(key);
                 }
             }
 

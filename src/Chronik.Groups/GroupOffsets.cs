@@ -10,7 +10,11 @@ namespace Chronik.Groups;
 /// <param name="ExpiresAtMs">When the offset expires, independently of the retention; -1 when the client did not say.</param>
 /// <param name="TopicId">None when the client did not say.</param>
 internal readonly record struct CommittedOffset(
-    KafkaOffset Offset, LeaderEpoch LeaderEpoch, string Metadata, long CommittedAtMs, long ExpiresAtMs, TopicId TopicId);
+    KafkaOffset Offset, LeaderEpoch LeaderEpoch, string Metadata, long CommittedAtMs, long ExpiresAtMs, TopicId TopicId)
+{
+    /// <summary>True if the offset belongs to another topic of the same name. False if either id is unknown.</summary>
+    public bool IsOfOtherTopic(TopicId id) => id != TopicId.None && TopicId != TopicId.None && !id.SharesOffsetsWith(TopicId);
+}
 
 /// <summary>A group's committed offsets, and the partitions with newer offsets on their way to the log.</summary>
 internal sealed class GroupOffsets(GroupTable table)

@@ -128,8 +128,7 @@ internal sealed class OffsetFetches(GroupTable table)
     private static CommittedOffset? Read(GroupOffsets? offsets, string topic, Guid topicId, int partition)
     {
         if (offsets is null || !offsets.TryGet(new TopicPartition(topic, partition), out CommittedOffset offset)) return null;
-        bool isOfOtherTopic = topicId != Guid.Empty && offset.TopicId != TopicId.None && offset.TopicId.Value != topicId;
-        return isOfOtherTopic ? null : offset;
+        return offset.IsOfOtherTopic(new TopicId(topicId)) ? null : offset;
     }
 
     private PendingOffsets? PendingOf(string groupId) => table.TryFind(groupId, out Group? group) ? group.PendingOffsets : null;

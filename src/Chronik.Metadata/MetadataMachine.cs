@@ -40,6 +40,9 @@ public static class MetadataMachine
             case DeleteTopics delete:
                 results.AddRange(TopicCommands.Delete(draft, delete));
                 break;
+            case RestartImport restart:
+                results.Add(ImportCommands.Restart(draft, restart));
+                break;
             case CreatePartitions extend:
                 dropsRecords = extend.ValidateOnly;
                 results.AddRange(TopicCommands.AddPartitions(draft, extend));

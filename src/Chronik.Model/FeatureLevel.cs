@@ -53,7 +53,8 @@ public static class FeatureLevel
 
     /// <summary>
     /// Level 8: an operator can demote a broker, so that others lead its partitions. Leaders join small objects in the store, and a restore
-    /// point may leave a partition out. A share group can keep the order of each key.
+    /// point may leave a partition out. A share group can keep the order of each key. An import can begin a copy again, and notes its
+    /// progress in the topic's settings.
     /// </summary>
     public const int Demotable = 8;
 
@@ -76,6 +77,8 @@ public static class FeatureLevel
     internal const int PartialPoints = Demotable;
     internal const int ExactRestores = Demotable;
     internal const int OrderedShares = Demotable;
+    internal const int ImportRestarts = Demotable;
+    internal const int ImportNotes = Demotable;
 
     /// <summary>The lowest level whose programs know an entry of this kind, and the state that such entries leave.</summary>
     public static int Of(EntryKind kind) => kind switch

@@ -113,7 +113,28 @@ public readonly record struct TopicId(Guid Value)
     /// <summary>The id that Kafka reserves for __cluster_metadata.</summary>
     public static readonly TopicId ClusterMetadata = new(new Guid("00000000-0000-0000-0000-000000000001"));
 
+    private const int Bytes = 16;
+    private const int RestartBytes = 4; // The last bytes of an id, which a restart changes.
+
     public override string ToString() => Value.ToString("N");
+
+    /// <summary>
+    /// The id of a copy that begins again. It shares most bytes with this id. So coordinators keep the groups' offsets, and nobody has to
+    /// store the former ids.
+    /// </summary>
+    /// <param name="fresh">A random id.</param>
+    internal TopicId Restarted(TopicId fresh)
+    {
+        Span<byte> bytes = stackalloc byte[Bytes];
+        Span<byte> random = stackalloc byte[Bytes];
+        Value.TryWriteBytes(bytes);
+        fresh.Value.TryWriteBytes(random);
+        random[..RestartBytes].CopyTo(bytes[^RestartBytes..]);
+        return new(new Guid(bytes));
+    }
+
+    /// <summary>True for equal ids, and for two ids of a copy that was <see cref="Restarted"/>.</summary>
+    internal bool SharesOffsetsWith(TopicId other) => this == other || Restarted(None) == other.Restarted(None);
 }
 
 /// <summary>Identifies a partition, and its Raft group, by values that never change.</summary>

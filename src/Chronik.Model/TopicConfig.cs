@@ -125,6 +125,9 @@ public sealed record TopicConfig
     /// <summary>chronik.import.source: only an import of this source may write; null for an ordinary topic.</summary>
     internal string? ImportSource { get; init; }
 
+    /// <summary>chronik.import.ends: a list with commas; empty unless <c>import finish</c> has set it.</summary>
+    internal string ImportedEnds { get; init; } = "";
+
     /// <summary>Null without schedule.target.</summary>
     internal ScheduleConfig? Schedule { get; init; }
 }

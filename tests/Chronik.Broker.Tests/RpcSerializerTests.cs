@@ -246,6 +246,7 @@ public sealed class RpcSerializerTests : IAsyncLifetime
         new ChangeLevel(2, ValidateOnly: true),
         new DrainBroker(new NodeId(1), true) { ThenRemove = true },
         new DemoteBroker(new NodeId(1), IsDemoted: true, ValidateOnly: true),
+        new RestartImport("orders", TopicId.ClusterMetadata),
         new ChangeReplicationFactor(Topic: null, 3),
         new CompleteReassignment(Topic, 3, new LeaderEpoch(4), [new NodeId(2), new NodeId(1)]) { Move = new KafkaOffset(17) },
         new CreateAcls([Rule]),

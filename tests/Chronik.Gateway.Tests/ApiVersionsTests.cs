@@ -22,9 +22,9 @@ public sealed class ApiVersionsTests
         using KafkaClient client = await host.ConnectAsync();
         ApiVersionsResponse response = await client.CallAsync(Ask, version);
         Assert.Equal(0, response.ErrorCode);
+        ApiKey[] own = [ApiKey.ReadKey, ApiKey.ReadKeys, ApiKey.DescribeWaiting, ApiKey.Import, ApiKey.RestartImport];
         Assert.Equal(
-            host.Apis.All.Where(api => api.Key is not (ApiKey.ReadKey or ApiKey.ReadKeys or ApiKey.DescribeWaiting or ApiKey.Import))
-                .Select(api => ((short)api.Key, api.MinAdvertisedVersion, api.MaxVersion)),
+            host.Apis.All.Where(api => !own.Contains(api.Key)).Select(api => ((short)api.Key, api.MinAdvertisedVersion, api.MaxVersion)),
             response.ApiKeys.Select(api => (api.ApiKey, api.MinVersion, api.MaxVersion)));
         Assert.DoesNotContain(response.ApiKeys, api => api.ApiKey == (short)ApiKey.AlterReplicaLogDirs);
         Assert.Equal((0, 13), Range(response, ApiKey.Produce));

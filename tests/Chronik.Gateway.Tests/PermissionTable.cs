@@ -69,6 +69,7 @@ internal static class PermissionTable
         [ApiKey.ReadKeys] = [(Read, Topic)],
         [ApiKey.DescribeWaiting] = [(Read, Topic)],
         [ApiKey.Import] = [(Alter, Cluster)],
+        [ApiKey.RestartImport] = [(Alter, Cluster)],
         [ApiKey.UnregisterBroker] = [(Alter, Cluster)],
         [ApiKey.DescribeTransactions] = [(Describe, TransactionalId), (Describe, Topic)],
         [ApiKey.ListTransactions] = [(Describe, TransactionalId)],

@@ -117,7 +117,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private void OnTopicsChanged(TopicsChanged changed)
     {
         AwaitPropagation(new TopicsPropagated(changed.Metadata, IsCurrent: false));
-        foreach (TopicImage topic in changed.Gone) Step(() => _core.DeleteTopicOffsets(topic.Name, topic.Id));
+        foreach (TopicImage topic in changed.Gone.Where(topic => !changed.Metadata.TakesOffsetsOf(topic.Name, topic.Id)))
+            Step(() => _core.DeleteTopicOffsets(topic.Name, topic.Id));
     }
 
     private void AwaitPropagation(TopicsPropagated propagated) => _topics.UntilPropagated().PipeTo(Self, success: () => propagated);
@@ -143,8 +144,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         }
 
         AwaitPropagation(new TopicsPropagated(image, IsCurrent: true));
-        Step(() => _core.DeleteOffsetsWithoutTopic(
-            (topic, id) => id == TopicId.None ? image.Topics.ContainsKey(topic) : image.TopicsById.ContainsKey(id)));
+        Step(() => _core.DeleteOffsetsWithoutTopic(image.TakesOffsetsOf));
     }
 
     protected override void CarryOut()

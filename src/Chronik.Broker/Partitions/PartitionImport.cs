@@ -21,9 +21,9 @@ internal sealed class PartitionImport : IAppendSink
         if (view.Config.ImportSource != source) return new(KafkaError.PolicyViolation, $"its {ImportConfigs.Source} is not {source}");
         if (view.Epoch.Value < RecoveryGaps.Epochs) return null;
         if (view.FindShownEnd() is not { } shownEnd) return new(KafkaError.KafkaStorageError, "the disk cannot be read at the moment");
-        return shownEnd < view.HighWatermark
-            ? new(KafkaError.PolicyViolation, $"a restore or a take-over has skipped the offsets from {shownEnd} on")
-            : null;
+        if (shownEnd >= view.HighWatermark) return null;
+        string jump = $"a restore or a take-over has skipped the offsets from {shownEnd} on";
+        return new(KafkaError.PolicyViolation, $"{jump}. `chronik import restart` begins the copy again");
     }
 
     /// <summary>Null once all batches are committed. After a refusal, the first ones may be committed all the same.</summary>

@@ -84,6 +84,7 @@ internal sealed class ApiTable
             new ReadKeysHandler(services),
             new DescribeWaitingHandler(services),
             new ImportHandler(services),
+            new RestartImportHandler(services),
         ];
         _byKey = new ApiHandler?[All.Max(handler => (int)handler.Key) + 1];
         foreach (ApiHandler handler in All) _byKey[(int)handler.Key] = handler;

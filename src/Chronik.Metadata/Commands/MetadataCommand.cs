@@ -86,6 +86,15 @@ public sealed record TopicToRestore(TopicId Id, NewTopic Topic)
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteTopics(IReadOnlyList<TopicReference> Topics) : MetadataCommand;
 
+/// <summary>
+/// Replaces an unfinished copy with an empty one, in which the groups keep their offsets. Returns one <see cref="ItemResult"/>. Repeating
+/// the command does nothing.
+/// </summary>
+internal sealed record RestartImport(string Name, TopicId Id) : MetadataCommand
+{
+    public override int Since => FeatureLevel.ImportRestarts;
+}
+
 /// <param name="Name">Null if the id is given.</param>
 /// <param name="Id"><see cref="TopicId.None"/> if the name is given.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -6,6 +6,11 @@ namespace Chronik.Metadata;
 /// <summary>Decides on the commands that create and delete topics, or add partitions.</summary>
 internal static class TopicCommands
 {
+    public const string DeletionDisabled = "Deletion is disabled: delete.topic.enable=false.";
+
+    public static bool IsDeletionEnabled(Draft draft) =>
+        BrokerConfigs.BooleanValue(draft.Image, draft.Context.Self, draft.Context.Settings, "delete.topic.enable");
+
     public static IEnumerable<TopicResult> Create(Draft draft, CreateTopics create)
     {
         HashSet<string> duplicates = Duplicates.Of(create.Topics.Select(topic => topic.Name));
@@ -21,7 +26,7 @@ internal static class TopicCommands
     {
         HashSet<string> namedTwice = Duplicates.Of(delete.Topics.Where(topic => topic.Name is not null).Select(topic => topic.Name!));
         HashSet<TopicId> idTwice = Duplicates.Of(delete.Topics.Where(topic => topic.Id != TopicId.None).Select(topic => topic.Id));
-        bool enabled = BrokerConfigs.BooleanValue(draft.Image, draft.Context.Self, draft.Context.Settings, "delete.topic.enable");
+        bool enabled = IsDeletionEnabled(draft);
         foreach (TopicReference topic in delete.Topics)
         {
             string? name = topic.Name;
@@ -35,7 +40,7 @@ internal static class TopicCommands
             else if (hasId && idTwice.Contains(topic.Id))
                 yield return Refused(name, KafkaError.InvalidRequest, $"Duplicate topic id: {topic.Id} appears more than once.", topic.Id);
             else if (!enabled)
-                yield return Refused(name, KafkaError.TopicDeletionDisabled, "Deletion is disabled: delete.topic.enable=false.", topic.Id);
+                yield return Refused(name, KafkaError.TopicDeletionDisabled, DeletionDisabled, topic.Id);
             else
                 yield return DeleteOne(draft, topic);
         }
@@ -193,7 +198,7 @@ internal static class TopicCommands
     /// <summary>
     /// Leaves unreachable brokers out of a new partition's in-sync replicas, so that they do not count for min.insync.replicas.
     /// </summary>
-    private static void AddIsr(Draft draft, TopicId id, int firstPartition)
+    public static void AddIsr(Draft draft, TopicId id, int firstPartition)
     {
         if (draft.Image.Level < FeatureLevel.Operable) return; // Lower levels do not record in-sync replicas.
         ImmutableArray<PartitionImage> partitions = draft.Image.TopicsById[id].Partitions;

@@ -242,10 +242,9 @@ internal static class TopicConfigTable
         IgnoredOfKafka44(
             "max.decompressed.message.bytes", ConfigType.Int, "2147483639", OneOf("2147483639"),
             "There is no such limit for one record; only the default is accepted."),
-        ImportConfigs.Key,
         KeyIndexConfigs.Key,
         DeadLetterConfigs.TopicKey,
-    }.Concat(KeyIndexConfigs.KeysForVersions).Concat(SchemaConfigs.Keys).Concat(ScheduleConfigs.Keys)
+    }.Concat(KeyIndexConfigs.KeysForVersions).Concat(SchemaConfigs.Keys).Concat(ScheduleConfigs.Keys).Concat(ImportConfigs.Keys)
         .OrderBy(key => key.Name, StringComparer.Ordinal)];
 
     /// <summary>Brokers below level 6 do not know these keys.</summary>

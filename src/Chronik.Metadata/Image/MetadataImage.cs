@@ -210,6 +210,11 @@ public sealed class MetadataImage : ITopicCatalogue
         return true;
     }
 
+    /// <summary>True if offsets that were committed with this id belong to the topic that has the name now.</summary>
+    /// <param name="id">None if the commit has named only the topic.</param>
+    internal bool TakesOffsetsOf(string name, TopicId id) =>
+        Topics.TryGetValue(name, out TopicImage? topic) && (id == TopicId.None || topic.Id.SharesOffsetsWith(id));
+
     private MetadataImage ChangeLevel(LevelChanged changed)
     {
         Invariant.Require(changed.Level > Level);

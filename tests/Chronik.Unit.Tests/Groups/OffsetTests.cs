@@ -217,6 +217,26 @@ public class OffsetTests
     }
 
     [Fact]
+    public void A_restarted_copy_shows_the_offsets_of_the_former_one_and_takes_them_along_when_it_is_deleted()
+    {
+        TopicId restarted = new TopicId(FirstTopic).Restarted(new TopicId(Guid.NewGuid()));
+        GroupRig rig = new();
+        rig.Commit(CommitOf(7, topicId: FirstTopic));
+        Assert.Equal([7, -1], [FetchById(restarted.Value), FetchById(SecondTopic)]);
+
+        rig.Step(() => rig.Core.DeleteTopicOffsets("orders", restarted));
+
+        Assert.Equal(-1, rig.Fetch());
+
+        long FetchById(Guid id)
+        {
+            OffsetFetchRequest request = new() { Groups = [new() { GroupId = GroupRig.GroupName }] };
+            request.Groups[0].Topics = [new() { Name = "orders", TopicId = id, PartitionIndexes = [0] }];
+            return rig.Get<OffsetFetchResponse>(request, 10).Groups[0].Topics[0].Partitions[0].CommittedOffset;
+        }
+    }
+
+    [Fact]
     public void A_new_coordinator_deletes_offsets_of_deleted_topics()
     {
         GroupRig rig = new();

@@ -217,7 +217,7 @@ public sealed class ConfigTests
             TopicConfigs.LeaderThrottledReplicas, TopicConfigs.FollowerThrottledReplicas, TopicConfigs.RemoteStorageEnable,
             TopicConfigs.RemoteCopyDisable, TopicConfigs.RemoteDeleteOnDisable, .. SchemaConfigs.Keys.Select(key => key.Name),
             TopicConfigs.KeyIndex, DeadLetterConfigs.Consent, .. ScheduleConfigs.Keys.Select(key => key.Name),
-            .. KeyIndexConfigs.KeysForVersions.Select(key => key.Name), ImportConfigs.Source,
+            .. KeyIndexConfigs.KeysForVersions.Select(key => key.Name), .. ImportConfigs.Names,
         ];
         Assert.All(
             TopicConfigs.Keys.Where(key => key.Effect == ConfigEffect.Served && !without.Contains(key.Name)),

@@ -59,7 +59,8 @@ public class GoldenMessageTests
     };
 
     private static IEnumerable<MessageType> KafkasMessages() => MessageType.All.ExceptBy(
-        ((string[])["ReadKey", "ReadKeys", "DescribeWaiting", "Import"]).SelectMany(api => (string[])[$"{api}Request", $"{api}Response"]),
+        ((string[])["ReadKey", "ReadKeys", "DescribeWaiting", "Import", "RestartImport"])
+            .SelectMany(api => (string[])[$"{api}Request", $"{api}Response"]),
         type => type.Name);
 
     private static string[] Lines() => File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Golden", "messages.txt"));

@@ -37,7 +37,7 @@ internal sealed class TopicRestore(
     private static readonly string[] DroppedConfigs =
     [
         TopicConfigs.RemoteCopyDisable, TopicConfigs.RemoteDeleteOnDisable, TopicConfigs.LeaderThrottledReplicas,
-        TopicConfigs.FollowerThrottledReplicas, ImportConfigs.Source,
+        TopicConfigs.FollowerThrottledReplicas, .. ImportConfigs.Names,
     ];
 
     private readonly NodeContext _node = backups.Node;
