@@ -31,6 +31,18 @@ internal sealed class GroupProgress
         return progress;
     }
 
+    public static GroupProgress Of(OffsetFetchResponse.OffsetFetchResponseGroup group)
+    {
+        GroupProgress progress = new();
+        foreach (OffsetFetchResponse.OffsetFetchResponseTopics topic in group.Topics)
+        {
+            foreach (OffsetFetchResponse.OffsetFetchResponsePartitions one in topic.Partitions.Where(one => one.CommittedOffset >= 0))
+                progress.Committed[new TopicPartition(topic.Name, one.PartitionIndex)] = one.CommittedOffset;
+        }
+
+        return progress;
+    }
+
     public static GroupProgress Of(DescribeShareGroupOffsetsResponse answer)
     {
         GroupProgress progress = new() { IsShared = true };

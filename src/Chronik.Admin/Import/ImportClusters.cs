@@ -8,9 +8,13 @@ namespace Chronik.Admin;
 /// <summary>The two clusters of an import (docs/decisions/import.md). The source is only read. Calls must not overlap.</summary>
 internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
 {
-    private static readonly string[] DescribedKeys = [ImportConfigs.Source, .. DescribedTopic.RetentionKeys];
+    private static readonly string[] DescribedKeys =
+        [.. ImportConfigs.Names, .. DescribedTopic.RetentionKeys, TopicConfigs.DeleteRetentionMs];
 
     public CancellationToken Stop => Target.Stop;
+
+    /// <summary>True if the target's level has the settings in which an import notes its progress.</summary>
+    public bool TakesNotes { get; private set; }
 
     /// <exception cref="ClientException">The target cannot import from this source.</exception>
     public async Task RequireFitAsync()
@@ -18,26 +22,27 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
         if ((await Source.MetadataAsync([])).ClusterId == (await Target.MetadataAsync([])).ClusterId)
             throw new ClientException("--from names the cluster that gets the copy. Name Chronik with -b or --profile.");
         ClientConnection broker = await Target.AnyBrokerAsync();
-        if (await ClusterLevel.IsAtLeastAsync(broker, FeatureLevel.Imports)) return;
+        TakesNotes = await ClusterLevel.IsAtLeastAsync(broker, FeatureLevel.ImportNotes);
+        if (TakesNotes) return;
         if (!await ClusterLevel.IsChronikAsync(broker))
             throw new ClientException($"{broker.Address} is not Chronik. Name Kafka with --from, and Chronik with -b or --profile.");
-        int level = (await ClusterLevel.ReadAsync(Target)).Level;
-        throw new ClientException($"an import needs {FeatureLevel.HowToReach(FeatureLevel.Imports, level)}");
+        await ClusterLevel.RequireAsync(Target, FeatureLevel.Imports, "an import");
     }
 
-    /// <summary>The named topics; without names, all of the source but its internal ones.</summary>
-    /// <exception cref="ClientException">The source lacks a named topic.</exception>
+    /// <summary>The named topics; without names, all of the source but its internal ones. Some may have a refusal.</summary>
+    /// <exception cref="ClientException">The source lacks a named topic, or each of them is refused.</exception>
     public async Task<IReadOnlyList<ImportTopic>> ChooseAsync(IReadOnlyCollection<string> names)
     {
         if (names.Count == 0)
         {
             IEnumerable<string> all = (await Source.MetadataAsync(null)).Topics.Where(one => !one.IsInternal).Select(one => one.Name!);
             return [.. (await DescribeAsync([.. all.Where(name => !name.StartsWith("__", StringComparison.Ordinal))]))
-                .Where(topic => topic.Original is not null)];
+                .Where(topic => !topic.IsUnknownToSource)];
         }
 
         IReadOnlyList<ImportTopic> topics = await DescribeAsync([.. names.Distinct()]);
-        return topics.FirstOrDefault(topic => topic.Original is null) is { } missing
+        if (topics.All(topic => topic.Refusal is not null)) throw new ClientException($"{topics[0].Name}: {topics[0].Refusal}");
+        return topics.FirstOrDefault(topic => topic.IsUnknownToSource) is { } missing
             ? throw new ClientException($"{missing.Name}: the source has no such topic. `chronik import plan` lists its topics.")
             : topics;
     }
@@ -54,30 +59,41 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
     /// <summary>Reads the metadata and settings of topics from both clusters. The result is sorted by name.</summary>
     public async Task<IReadOnlyList<ImportTopic>> DescribeAsync(IReadOnlyCollection<string> names)
     {
-        (string? cluster, Dictionary<string, DescribedTopic> originals) = await DescribeAsync(Source, names, "the source");
-        Dictionary<string, DescribedTopic> copies = await DescribeCopiesAsync(names);
-        return
-        [
-            .. names.Order(StringComparer.Ordinal)
-                .Select(name => new ImportTopic(name, cluster, originals.GetValueOrDefault(name), copies.GetValueOrDefault(name))),
-        ];
+        Described originals = await DescribeAsync(Source, names, "the source");
+        Described copies = await DescribeAsync(Target, names, "this cluster");
+        return [.. names.Order(StringComparer.Ordinal).Select(TopicOf)];
+
+        ImportTopic TopicOf(string name) =>
+            new(name, originals.ClusterId, originals.Topics.GetValueOrDefault(name), copies.Topics.GetValueOrDefault(name))
+            {
+                Refusal = originals.Refusals.GetValueOrDefault(name) ?? copies.Refusals.GetValueOrDefault(name),
+            };
     }
 
-    /// <summary>Asks only the target. A topic that it lacks is left out.</summary>
+    /// <summary>Asks only the target. A topic that it lacks or refuses is left out.</summary>
     public async Task<Dictionary<string, DescribedTopic>> DescribeCopiesAsync(IReadOnlyCollection<string> names) =>
         (await DescribeAsync(Target, names, "this cluster")).Topics;
 
-    private static async Task<(string? ClusterId, Dictionary<string, DescribedTopic> Topics)> DescribeAsync(
-        KafkaCluster cluster, IReadOnlyCollection<string> names, string place)
+    private static async Task<Described> DescribeAsync(KafkaCluster cluster, IReadOnlyCollection<string> names, string place)
     {
+        Dictionary<string, string> refusals = [];
         MetadataResponse metadata = await cluster.MetadataAsync(names, withIds: true);
         metadata.Topics.RemoveAll(topic => topic.ErrorCode == (short)KafkaError.UnknownTopicOrPartition);
-        foreach (MetadataResponse.MetadataResponseTopic topic in metadata.Topics)
-            Refusal.ThrowIfError(topic.Name!, topic.ErrorCode, $"{place} refuses");
-        Dictionary<string, IReadOnlyList<SettingRow>> settings =
-            await SettingsOwner.ReadTopicsAsync(cluster, metadata.Topics.Select(topic => topic.Name!), DescribedKeys);
-        return (metadata.ClusterId, metadata.Topics.Where(topic => settings.ContainsKey(topic.Name!)).ToDictionary(
+        foreach (MetadataResponse.MetadataResponseTopic topic in metadata.Topics.Where(topic => topic.ErrorCode != 0))
+        {
+            KafkaError error = (KafkaError)topic.ErrorCode;
+            if (error.IsRetriable()) throw Refusal.Of(topic.Name!, error, $"{place} refuses");
+            refusals[topic.Name!] = Refusal.Explain(error, $"{place} refuses");
+        }
+
+        Dictionary<string, IReadOnlyList<SettingRow>> settings = await SettingsOwner.ReadTopicsAsync(
+            cluster, metadata.Topics.Select(topic => topic.Name!).Except(refusals.Keys).ToList(), DescribedKeys,
+            (topic, error) => refusals[topic] = Refusal.Explain(error, $"{place} refuses DescribeConfigs"));
+        Dictionary<string, DescribedTopic> topics = metadata.Topics.Where(topic => settings.ContainsKey(topic.Name!)).ToDictionary(
             topic => topic.Name!,
-            topic => new DescribedTopic(topic, settings[topic.Name!].ToDictionary(row => row.Name, row => row.Value ?? ""))));
+            topic => new DescribedTopic(topic, settings[topic.Name!].ToDictionary(row => row.Name, row => row.Value ?? "")));
+        return new Described(metadata.ClusterId, topics, refusals);
     }
+
+    private sealed record Described(string? ClusterId, Dictionary<string, DescribedTopic> Topics, Dictionary<string, string> Refusals);
 }

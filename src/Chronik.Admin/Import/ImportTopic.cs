@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Globalization;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
@@ -29,6 +30,12 @@ internal sealed class DescribedTopic(MetadataResponse.MetadataResponseTopic meta
     public bool HasRetention => ValueOf(TopicConfigs.CleanupPolicy)?.Contains("delete", StringComparison.Ordinal) == true
         && (ValueOf(TopicConfigs.RetentionMs) != "-1" || ValueOf(TopicConfigs.RetentionBytes) != "-1");
 
+    /// <summary>The source's ends at <c>import finish</c>, by partition; empty if they are unknown.</summary>
+    public long[] ImportedEnds { get; } = ImportConfigs.ParseEnds(settings.GetValueOrDefault(ImportConfigs.Ends, ""));
+
+    /// <summary>0 if the cluster has no such setting.</summary>
+    public long NumberOf(string key) => long.TryParse(ValueOf(key), CultureInfo.InvariantCulture, out long number) ? number : 0;
+
     public string? ValueOf(string key) => settings.GetValueOrDefault(key);
 
     public PartitionLeader LeaderOf(int partition) =>
@@ -42,7 +49,11 @@ internal readonly record struct PartitionLeader(Guid TopicId, int Broker, int Ep
 
 /// <summary>A partition's leaders in both clusters. After any change of a route, the copy is checked again.</summary>
 /// <param name="SourceId">The value of chronik.import.source.</param>
-internal sealed record ImportRoute(TopicPartition Name, string SourceId, bool IsCompacted, PartitionLeader Source, PartitionLeader Target);
+internal sealed record ImportRoute(TopicPartition Name, string SourceId, bool IsCompacted, PartitionLeader Source, PartitionLeader Target)
+{
+    /// <summary>Where the source ended at <c>import finish</c>; null if that is unknown.</summary>
+    public long? ImportedEnd { get; init; }
+}
 
 /// <summary>A topic in both clusters.</summary>
 /// <param name="Original">The source's topic; null if it has none.</param>
@@ -51,6 +62,11 @@ internal sealed record ImportTopic(string Name, string? SourceCluster, Described
 {
     /// <summary>The value for chronik.import.source: the ids of cluster and topic, as Kafka's tools print them.</summary>
     public string SourceId { get; } = $"{SourceCluster}/{Base64Url.EncodeToString((Original?.Id ?? default).ToByteArray(bigEndian: true))}";
+
+    /// <summary>Why a cluster does not describe the topic; null if both do. That cluster's part is null then.</summary>
+    public string? Refusal { get; init; }
+
+    public bool IsUnknownToSource => Original is null && Refusal is null;
 
     public bool IsImporting => Copy?.ImportSource is not null;
 
@@ -68,12 +84,17 @@ internal sealed record ImportTopic(string Name, string? SourceCluster, Described
         {
             if (Copy?.ImportSource is not { } source || Original is null || source == SourceId) return null;
             return IsOfSourceCluster
-                ? $"the source's topic was deleted and created again. {CopyCheck.Remedy}"
+                ? "the source's topic was deleted and created again, so its offsets name other records now. "
+                    + "Let the groups here read the copy to its end. Then delete it with their positions, and import the topic again"
                 : $"it is being imported from another cluster ({ImportConfigs.Source}={source})";
         }
     }
 
     /// <summary>For the partitions that both topics have.</summary>
     public IEnumerable<ImportRoute> Routes => Enumerable.Range(0, Math.Min(Original?.Partitions ?? 0, Copy?.Partitions ?? 0))
-        .Select(index => new ImportRoute(new(Name, index), SourceId, IsCompacted, Original!.LeaderOf(index), Copy!.LeaderOf(index)));
+        .Select(index => new ImportRoute(new(Name, index), SourceId, IsCompacted, Original!.LeaderOf(index), Copy!.LeaderOf(index))
+        {
+            // The source lacked a later partition then, so all its records are late.
+            ImportedEnd = Copy.ImportedEnds.Length == 0 ? null : Copy.ImportedEnds.ElementAtOrDefault(index),
+        });
 }

@@ -11,6 +11,8 @@ internal sealed record GroupEntry(string Group, string State, int Coordinator, b
 {
     /// <summary>True if its consumers assign their partitions themselves. They are no members, so the group looks empty.</summary>
     public bool IsSimple { get; init; }
+
+    public bool HasMembers => State is not ("Empty" or "Dead");
 }
 
 /// <summary>Lists all groups, and counts their lag with a few requests for each broker.</summary>
@@ -18,6 +20,7 @@ internal static class GroupListing
 {
     private const short ListVersion = 4;
     private const short FetchVersion = 8; // The first one for several groups.
+    private const short SingleFetchVersion = 5;
     private const short ShareOffsetsVersion = 1; // The first one with the lag.
     private const int GroupsPerRequest = 500;
 
@@ -48,7 +51,7 @@ internal static class GroupListing
             foreach (string[] names in alike.Chunk(GroupsPerRequest))
             {
                 if (alike.Key.IsShared) await AddShareLagsAsync(cluster, alike.Key.Coordinator, names, lags);
-                else await AddProgressAsync(cluster, alike.Key.Coordinator, names, progress);
+                else await AddProgressAsync(cluster, alike.Key.Coordinator, names, progress, refusals: []);
             }
         }
 
@@ -69,16 +72,30 @@ internal static class GroupListing
     }
 
     /// <summary>The offsets of each group. A group that is not answered together with others is asked alone.</summary>
-    public static async Task<Dictionary<string, GroupProgress>> ProgressAsync(KafkaCluster cluster, IReadOnlyList<GroupEntry> groups)
+    /// <param name="refused">Is told of each group that the cluster refuses for good, which is left out.</param>
+    public static async Task<Dictionary<string, GroupProgress>> ProgressAsync(
+        KafkaCluster cluster, IReadOnlyList<GroupEntry> groups, Action<string, KafkaError> refused)
     {
         Dictionary<string, GroupProgress> progress = [];
+        Dictionary<string, KafkaError> refusals = [];
         foreach (IGrouping<int, string> alike in groups.Where(one => !one.IsShared).GroupBy(one => one.Coordinator, one => one.Group))
         {
-            foreach (string[] names in alike.Chunk(GroupsPerRequest)) await AddProgressAsync(cluster, alike.Key, names, progress);
+            foreach (string[] names in alike.Chunk(GroupsPerRequest)) await AddProgressAsync(cluster, alike.Key, names, progress, refusals);
         }
 
-        foreach (string group in groups.Select(one => one.Group).Where(name => !progress.ContainsKey(name)))
-            progress[group] = await GroupDescription.ProgressAsync(cluster, group, await GroupDescription.RosterAsync(cluster, group));
+        foreach (string group in groups.Select(one => one.Group).Except(progress.Keys).Except(refusals.Keys).ToList())
+        {
+            try
+            {
+                progress[group] = await GroupDescription.ProgressAsync(cluster, group, await GroupDescription.RosterAsync(cluster, group));
+            }
+            catch (ClientException e) when (e.Error != KafkaError.None)
+            {
+                refusals[group] = e.Error;
+            }
+        }
+
+        foreach ((string group, KafkaError error) in refusals) refused(group, error);
         return progress;
     }
 
@@ -104,21 +121,30 @@ internal static class GroupListing
     }
 
     private static async Task AddProgressAsync(
-        KafkaCluster cluster, int coordinator, string[] groups, Dictionary<string, GroupProgress> progress)
+        KafkaCluster cluster, int coordinator, string[] groups, Dictionary<string, GroupProgress> progress,
+        Dictionary<string, KafkaError> refusals)
     {
+        foreach (FetchedGroup group in await TryAsync(cluster, coordinator, connection => FetchOffsetsAsync(connection, groups)) ?? [])
+        {
+            if (group.Error == KafkaError.None) progress[group.Name] = group.Progress;
+            else if (!group.Error.IsRetriable()) refusals[group.Name] = group.Error;
+        }
+    }
+
+    private static async Task<FetchedGroup[]> FetchOffsetsAsync(ClientConnection coordinator, string[] groups)
+    {
+        // An older broker needs a request for each group. They are sent at once, so that a distant broker costs one round trip.
+        if (!await coordinator.ServesAsync(ApiKey.OffsetFetch, FetchVersion)) return await Task.WhenAll(groups.Select(FetchOneAsync));
         OffsetFetchRequest request = new();
         foreach (string group in groups) request.Groups.Add(new() { GroupId = group, Topics = null });
-        OffsetFetchResponse? answer = await TryAsync(cluster, coordinator, request, FetchVersion);
-        foreach (OffsetFetchResponse.OffsetFetchResponseGroup group in answer?.Groups ?? [])
+        OffsetFetchResponse answer = await coordinator.AskAsync(request, FetchVersion);
+        return [.. answer.Groups.Select(group => new FetchedGroup(group.GroupId, (KafkaError)group.ErrorCode, GroupProgress.Of(group)))];
+
+        async Task<FetchedGroup> FetchOneAsync(string group)
         {
-            if (group.ErrorCode != 0) continue;
-            GroupProgress own = new();
-            progress[group.GroupId] = own;
-            foreach (OffsetFetchResponse.OffsetFetchResponseTopics topic in group.Topics)
-            {
-                foreach (OffsetFetchResponse.OffsetFetchResponsePartitions one in topic.Partitions.Where(one => one.CommittedOffset >= 0))
-                    own.Committed[new TopicPartition(topic.Name, one.PartitionIndex)] = one.CommittedOffset;
-            }
+            OffsetFetchRequest ofOne = new() { GroupId = group, Topics = null };
+            OffsetFetchResponse one = await coordinator.AskAsync(ofOne, SingleFetchVersion);
+            return new FetchedGroup(group, (KafkaError)one.ErrorCode, GroupProgress.Of(one));
         }
     }
 
@@ -154,4 +180,6 @@ internal static class GroupListing
             return null;
         }
     }
+
+    private sealed record FetchedGroup(string Name, KafkaError Error, GroupProgress Progress);
 }

@@ -38,7 +38,8 @@ internal static class TopicDeletion
         {
             if (!session.Get(regex) && session.Get(dry)) throw new CommandException("--dry-run needs --regex", ExitCodes.Usage);
             string[] topics = session.Get(regex) ? await MatchAsync(session.Cluster, session.Get(names)) : session.Get(names);
-            foreach (string warning in await StoppedDeliveries.WarningsAsync(session.Cluster, topics))
+            IEnumerable<string> warnings = await StoppedDeliveries.WarningsAsync(session.Cluster, topics);
+            foreach (string warning in warnings.Concat(await CopyDeletion.WarningsAsync(session.Cluster, topics)))
                 session.PrintNote(TerminalText.Escape(warning));
             if (session.Get(dry)) session.PrintResult(topics, TopicNamesJson.Default.StringArray, TableOf);
             else await DeleteAsync(session, topics, session.Get(regex));

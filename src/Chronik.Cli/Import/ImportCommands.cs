@@ -7,13 +7,16 @@ namespace Chronik.Cli;
 /// <summary><c>chronik import</c>: copies another cluster into this one, with equal offsets.</summary>
 internal sealed class ImportCommands(Runner run, CommonOptions common)
 {
+    private const string SkipsDoubtful = "Do not compare compacted topics that may have missed a tombstone";
+
     private static readonly TimeSpan DefaultQuiet = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StatusPauseMax = TimeSpan.FromSeconds(5);
 
     private readonly SourceOption _source = new(common.Profiles);
 
     public Command Create() => new("import", "Copies topics and groups from Kafka into this cluster. Every offset stays")
     {
-        Plan(), Run(), Status(), Verify(), Group(), Finish(),
+        Plan(), Run(), Status(), Verify(), Group(), Finish(), Restart(),
     };
 
     private static Argument<string[]> Topics(string description, bool isRequired = false) =>
@@ -25,11 +28,16 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
         return await new CopyVerification(clusters, topic, progress.Add).RunAsync();
     }
 
-    private static async Task<IReadOnlyList<ImportStatus>> StatusAsync(ImportClusters clusters, string[] names)
+    private static Option<bool> NoVerify(string description) => new("--no-verify") { Description = description };
+
+    private static VerifyTopic? VerifierOf(Session session, ImportClusters clusters, Option<bool> noVerify) =>
+        session.Get(noVerify) ? null : topic => VerifyAsync(session, clusters, topic);
+
+    private static async Task<IReadOnlyList<ImportStatus>> StatusAsync(ImportClusters clusters, string[] names, TimeSpan? pauseMax = null)
     {
         IEnumerable<ImportTopic> topics = await clusters.ChooseAsync(names);
         if (names.Length == 0) topics = topics.Concat(await clusters.FindOrphansAsync(topics));
-        return await ImportStatus.ReadWithNextAsync(clusters, topics.Select(topic => topic.Name));
+        return await ImportSurvey.ReadWithNextAsync(clusters, topics.Select(topic => topic.Name), pauseMax);
     }
 
     private Command Plan()
@@ -45,18 +53,21 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
     {
         Argument<string[]> topics = Topics("Without any: all topics that the source has now");
         Option<string> throttle = new("--throttle") { Description = "The most to copy in a second, such as 50MB", HelpName = "SIZE" };
+        Option<bool> skipDeleted = new("--skip-deleted")
+        {
+            Description = "Go on after records that the source has deleted, also if a group here has not read them",
+        };
         Command command = new("run", "Copies topics, and follows them until they are finished. It may be stopped and started again")
         {
-            topics, throttle,
+            topics, throttle, skipDeleted,
         };
         NewCopyOptions options = new(command);
         return WithAction(command, async (session, clusters) =>
         {
             long? rate = session.Get(throttle) is { } size ? MoveCommand.RateOf(size) : null;
             using ImportReport report = new(session);
-            IReadOnlyList<string> copied =
-                await ImportSetup.RunAsync(clusters, session.Get(topics), options.Read(session), report, report.Note);
-            await new Importer(clusters, rate, report).RunAsync(copied);
+            IReadOnlyList<string> copied = await ImportSetup.RunAsync(clusters, session.Get(topics), options.Read(session), report);
+            await new Importer(clusters, new RunOptions(rate, session.Get(skipDeleted)), report).RunAsync(copied);
             report.End();
         });
     }
@@ -64,11 +75,15 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
     private Command Status()
     {
         Argument<string[]> topics = Topics("Without any: all topics");
-        Command command = new("status", "Shows the lag of each topic, and which groups have moved") { topics };
+        Option<bool> noVerify = NoVerify(SkipsDoubtful);
+        Command command = new("status", "Shows the lag of each topic, and which groups have moved") { topics, noVerify };
         return WithAction(command, async (session, clusters) =>
         {
-            IReadOnlyList<ImportStatus> all = await StatusAsync(clusters, session.Get(topics));
-            IReadOnlyList<SourceGroup> groups = await SourceGroup.ListAsync(clusters, all.Select(one => one.Topic.Name));
+            IReadOnlyList<ImportStatus> all = await StatusAsync(clusters, session.Get(topics), StatusPauseMax);
+            if (VerifierOf(session, clusters, noVerify) is { } verify)
+                all = await ImportSurvey.VerifyAsync(all, one => one.MayMissTombstone, verify);
+            IEnumerable<string> names = all.Select(one => one.Topic.Name);
+            IReadOnlyList<SourceGroup> groups = await SourceGroup.ListAsync(clusters, names, session.PrintNote);
             ImportText.Print(session, new ImportOverview([.. all.Select(ImportRow.Of)], groups));
             foreach (string warning in all.SelectMany(topic => topic.Warnings())) session.PrintNote(warning);
             await session.Terminal.Text.FlushAsync(session.Stop);
@@ -84,7 +99,7 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
         {
             IReadOnlyList<ImportStatus> all = await StatusAsync(clusters, session.Get(topics));
             ImportStatus[] copied = [.. all.Where(one => one.Topic.Copy is not null)];
-            if (session.Get(topics).Length > 0 || copied.Length == 0) ImportStatus.ThrowIfAnyProblem(all.Except(copied));
+            if (session.Get(topics).Length > 0 || copied.Length == 0) ImportSurvey.ThrowIfAnyProblem(all.Except(copied));
             List<VerifiedTopic> results = [];
             foreach (ImportStatus topic in copied) results.Add(await VerifyAsync(session, clusters, topic));
             session.PrintResult(results, ImportJson.Default.IReadOnlyListVerifiedTopic, ImportText.TableOf);
@@ -100,24 +115,27 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
     private Command Group()
     {
         Argument<string> group = new("GROUP") { Description = "A group of the source, whose consumers have stopped" };
-        Command command = new("group", "Copies a group's offsets, so that it continues here at its next record") { group };
-        return WithAction(command, async (session, clusters) => session.PrintResult(
-            await new GroupImport(clusters, session.Get(group), session.PrintNote).RunAsync(),
-            ImportJson.Default.IReadOnlyListImportedOffset, ImportText.TableOf));
+        Option<bool> noVerify = NoVerify(SkipsDoubtful);
+        Command command = new("group", "Copies a group's offsets, so that it continues here at its next record") { group, noVerify };
+        return WithAction(command, async (session, clusters) =>
+        {
+            GroupImport import = new(clusters, session.Get(group), VerifierOf(session, clusters, noVerify), session.PrintNote);
+            session.PrintResult(await import.RunAsync(), ImportJson.Default.IReadOnlyListImportedOffset, ImportText.TableOf);
+            if (await StreamsApplication.FindWarningAsync(clusters, session.Get(group)) is { } warning) session.PrintNote(warning);
+        });
     }
 
     private Command Finish()
     {
         Argument<string[]> topics = Topics("Topics whose producers have left the source", isRequired: true);
         Option<string> quiet = new("--quiet-for") { Description = "How long the source must not grow (2s)", HelpName = "DURATION" };
-        Option<bool> noVerify = new("--no-verify") { Description = "Do not compare compacted topics: `import verify` has just done so" };
+        Option<bool> noVerify = NoVerify("Do not compare compacted topics: `import verify` has just done so");
         Command command = new("finish", "Opens topics for producers, and moves their stopped groups") { topics, quiet, noVerify };
         return WithAction(command, async (session, clusters) =>
         {
             TimeSpan time = session.Get(quiet) is { } text ? QuietTimeOf(text) : DefaultQuiet;
             string[] names = [.. (await clusters.ChooseAsync(session.Get(topics))).Select(topic => topic.Name)];
-            Func<ImportStatus, Task<VerifiedTopic>>? verify = session.Get(noVerify) ? null : topic => VerifyAsync(session, clusters, topic);
-            await new ImportFinish(clusters, time, verify, session.PrintNote).RunAsync(names);
+            await new ImportFinish(clusters, time, VerifierOf(session, clusters, noVerify), session.PrintNote).RunAsync(names);
             string[] fence = ["acl", "deny", "*", .. AclArguments.Of([.. names.Select(AclImport.Fence)]), .. _source.AsCluster(session)];
             session.PrintSuccess(
                 $"Finished {Words.FirstFew(names)}. Where ACLs already protect a topic at the source, this refuses late producers:\n"
@@ -129,6 +147,22 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
             HoconUnits.Duration(text) is { TotalDays: >= 0 and <= 1 } time && char.IsAsciiLetter(text[^1])
                 ? time
                 : throw CommandException.Usage($"--quiet-for {text}: must be a duration of at most 1d, such as 30s");
+    }
+
+    private Command Restart()
+    {
+        Argument<string> topic = new("TOPIC") { Description = "A copy that is not finished" };
+        Command command = new("restart", "Empties a copy, so that `import run` begins it again. Groups keep their positions") { topic };
+        return WithAction(command, async (session, clusters) =>
+        {
+            string name = session.Get(topic);
+            IReadOnlyList<GroupPosition> kept;
+            using (Progress progress = new(session.Terminal, isWanted: true))
+                kept = await new ImportRestart(clusters, name, progress.Add, session.PrintNote).RunAsync();
+            string groups = Words.FirstFew(kept.Select(one => one.Group.Group).Distinct());
+            string waiting = groups.Length > 0 ? $" These groups keep their positions, and wait for it: {groups}." : "";
+            session.PrintSuccess($"The copy of {name} is empty. `chronik import run` fills it again.{waiting}");
+        });
     }
 
     private Command WithAction(Command command, Func<Session, ImportClusters, Task> action)

@@ -76,13 +76,23 @@ internal sealed class ImportReport(Session session) : IImportObserver, IDisposab
         _problemDueAt = Deadline.In(ProblemInterval);
     }
 
+    /// <summary>Producers with transactions nearly always have an open one, so only a long one is named.</summary>
+    private static string OutlookWithoutLag(ImportProgress progress)
+    {
+        if (progress.HeldOffsets == 0) return "; caught up";
+        string held = Words.Count(progress.HeldOffsets, "offset");
+        return progress.Held is { } partition
+            ? $"; {held} behind, because {partition} has an open transaction at the source"
+            : $"; caught up, but for {held} behind open transactions";
+    }
+
     /// <summary>The time left follows from how fast the lag shrinks, so it allows for the source's new records.</summary>
     private string Outlook(ImportProgress progress)
     {
         if (progress.Lag is not { } lag) return progress.IsGrowthRefused ? "; new partitions are refused" : "; waiting for leaders";
         _samples.Enqueue((Stopwatch.GetTimestamp(), progress.Bytes, lag));
         while (_samples.Count > 1 && Stopwatch.GetElapsedTime(_samples.Peek().At) > Window) _samples.Dequeue();
-        if (lag == 0) return "; caught up";
+        if (lag == 0) return OutlookWithoutLag(progress);
         (long at, long bytesBefore, long lagBefore) = _samples.Peek();
         string behind = $"; {Words.Count(lag, "offset")} behind";
         if (progress.Bytes == bytesBefore) return behind;

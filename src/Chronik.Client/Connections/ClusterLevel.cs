@@ -18,6 +18,14 @@ internal sealed record ClusterLevel(string Feature, int Level, int Newest)
     public static async Task<bool> IsAtLeastAsync(ClientConnection broker, int level) =>
         (await FeaturesAsync(broker)).FinalizedFeatures.Exists(one => one.Name == FeatureLevel.Name && one.MaxVersionLevel >= level);
 
+    /// <param name="what">The feature that needs the level, as the start of a sentence.</param>
+    /// <exception cref="ClientException">The cluster is below that level.</exception>
+    public static async Task RequireAsync(KafkaCluster cluster, int level, string what)
+    {
+        if (await IsAtLeastAsync(await cluster.AnyBrokerAsync(), level)) return;
+        throw new ClientException($"{what} needs {FeatureLevel.HowToReach(level, (await ReadAsync(cluster)).Level)}");
+    }
+
     /// <exception cref="ClientException">The cluster has no level.</exception>
     public static async Task<ClusterLevel> ReadAsync(KafkaCluster cluster)
     {

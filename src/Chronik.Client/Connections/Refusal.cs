@@ -26,7 +26,8 @@ internal static class Refusal
     public static ClientException Of(string subject, KafkaError error, string? message = null) =>
         new(TerminalText.Escape($"{subject}: {Explain(error, message)}")) { Error = error, Subject = subject };
 
-    private static string Explain(KafkaError error, string? message) => error switch
+    /// <summary>The message without its subject.</summary>
+    public static string Explain(KafkaError error, string? message) => error switch
     {
         KafkaError.UnknownTopicOrPartition => "there is no such topic. `chronik topic list` shows all topics.",
         KafkaError.TopicAlreadyExists => "this topic exists already.",

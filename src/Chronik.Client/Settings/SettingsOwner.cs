@@ -81,9 +81,10 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
 
     /// <summary>The settings of many topics, by name. Leaves out topics that do not exist.</summary>
     /// <param name="keys">Null for all.</param>
+    /// <param name="refused">Is told of each topic that the broker refuses for good, which is left out. Null to throw instead.</param>
     /// <exception cref="ClientException">The broker refuses.</exception>
     public static async Task<Dictionary<string, IReadOnlyList<SettingRow>>> ReadTopicsAsync(
-        KafkaCluster cluster, IEnumerable<string> topics, IEnumerable<string>? keys = null)
+        KafkaCluster cluster, IEnumerable<string> topics, IEnumerable<string>? keys = null, Action<string, KafkaError>? refused = null)
     {
         Dictionary<string, IReadOnlyList<SettingRow>> settings = [];
         foreach (string[] names in topics.Chunk(TopicsPerRequest))
@@ -94,8 +95,10 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
                 request.Resources.Add(new() { ResourceType = Topic, ResourceName = name, ConfigurationKeys = keys?.ToList() });
             foreach (DescribeConfigsResponse.DescribeConfigsResult result in (await cluster.AskAnyAsync(request, DescribeVersion)).Results)
             {
-                if (result.ErrorCode == (short)KafkaError.UnknownTopicOrPartition) continue;
-                settings[result.ResourceName] = TopicSettings.Of(result.ResourceName).RowsOf(explains: false, result);
+                KafkaError error = (KafkaError)result.ErrorCode;
+                if (error == KafkaError.UnknownTopicOrPartition) continue;
+                if (refused is not null && error != KafkaError.None && !error.IsRetriable()) refused(result.ResourceName, error);
+                else settings[result.ResourceName] = TopicSettings.Of(result.ResourceName).RowsOf(explains: false, result);
             }
         }
 

@@ -17,23 +17,25 @@ public sealed class BrokerFixture : IAsyncLifetime
 
     /// <summary>Runs a command; returns its exit code and output.</summary>
     internal Task<Answer> RunAsync(string command, string input = "", bool isPerson = false, CancellationToken stop = default) =>
-        RunAsync(command, new MemoryStream(Encoding.UTF8.GetBytes(input)), isPerson, stop);
+        RunAsync(command, new MemoryStream(Encoding.UTF8.GetBytes(input)), isPerson, stop: stop);
 
     /// <summary>Runs a command with an input that is not UTF-8 text.</summary>
-    internal async Task<Answer> RunAsync(string command, Stream input, bool isPerson = false, CancellationToken stop = default)
+    internal async Task<Answer> RunAsync(
+        string command, Stream input, bool isPerson = false, SharedText? said = null, CancellationToken stop = default)
     {
         MemoryStream output = new();
-        (int code, string errors) = await RunToAsync(command, output, input, isPerson, stop);
+        (int code, string errors) = await RunToAsync(command, output, input, isPerson, said, stop);
         return new Answer(code, Encoding.UTF8.GetString(output.ToArray()), errors);
     }
 
     /// <summary>Runs a command that writes to a stream; returns its exit code and errors.</summary>
     internal async Task<(int Code, string Errors)> RunToAsync(
-        string command, Stream output, Stream? input = null, bool isPerson = false, CancellationToken stop = default)
+        string command, Stream output, Stream? input = null, bool isPerson = false, SharedText? said = null,
+        CancellationToken stop = default)
     {
-        StringWriter errors = new();
+        SharedText errors = said ?? new();
         int code;
-        using (Terminal terminal = new(input ?? Stream.Null, output, errors) { IsOutputRead = isPerson, IsInputTyped = isPerson })
+        using (Terminal terminal = new(input ?? Stream.Null, output, errors.Writer) { IsOutputRead = isPerson, IsInputTyped = isPerson })
         {
             string[] args = command.Split(' ');
             if (!args.Contains("-b")) args = [.. args, "-b", _broker!.BootstrapServers];
@@ -60,3 +62,18 @@ public sealed class BrokerFixture : IAsyncLifetime
 }
 
 internal sealed record Answer(int Code, string Output, string Errors);
+
+/// <summary>A command's errors, which a test may read while the command runs.</summary>
+internal sealed class SharedText
+{
+    private readonly StringBuilder _text = new();
+
+    public SharedText() => Writer = TextWriter.Synchronized(new StringWriter(_text));
+
+    public TextWriter Writer { get; }
+
+    public override string ToString()
+    {
+        lock (Writer) return _text.ToString();
+    }
+}

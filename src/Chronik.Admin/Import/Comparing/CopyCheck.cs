@@ -12,11 +12,10 @@ namespace Chronik.Admin;
 /// </summary>
 internal static class CopyCheck
 {
-    public const string Remedy = "Delete the copy, and import the topic again";
+    public const string Remedy = "`chronik import restart` begins the copy again, and groups keep their positions";
 
     private const int AnswerBytes = 1 << 20;
     private const int PartitionsInRound = 128; // An answer holds few batches, so naming all partitions each time would be quadratic.
-    private const int WaitMs = 1000; // The batch may be only in an object store.
     private const int UsualBatchBytes = 32 << 10; // A larger batch comes when its partition is the first of a request.
 
     public static string Replaced(long offset) =>
@@ -27,17 +26,27 @@ internal static class CopyCheck
         if (copies.Count == 0) return;
 
         // In this order, the work of a second importer cannot look like a loss at either end of the source.
+        long beganMs = ExactTime.NowMs;
         await source.ListOffsetsAsync(copies, PartitionOffsets.Start, (copy, offset) => copy.SourceStart = offset);
         await target.ImportAsync(copies, _ => default, (copy, found) => (copy.Start, copy.End) = (found.LogStartOffset, found.EndOffset));
         await ListSourceEndsAsync(source, copies);
         foreach (PartitionCopy copy in copies.Where(copy => copy.IsHealthy && copy.End > copy.SourceEnd))
+        {
+            copy.IsSourceTruncated = true;
             copy.Stop($"the source ends at offset {copy.SourceEnd}, and the copy at {copy.End}: the source was truncated. {Remedy}");
-        await StopOvertakenAsync(target, [.. copies.Where(copy => copy.End > 0 && copy.End < copy.SourceStart)]);
-        await CompareLastAsync(target, source, copies, copy => copy.End, Replaced);
+        }
+
+        await CompareLastAsync(target, source, copies, copy => copy.End, (copy, offset) =>
+        {
+            copy.IsSourceTruncated = true;
+            copy.Stop(Replaced(offset));
+        });
         foreach (PartitionCopy copy in copies.Where(copy => copy.IsHealthy))
         {
+            if (copy.End == 0) copy.EmptyAtMs = beganMs;
             copy.Position = Math.Max(copy.End, copy.SourceStart);
             copy.IsChecked = true;
+            if (copy.End < copy.SourceStart) copy.Missed = new MissedOffsets(copy.End, copy.SourceStart);
         }
     }
 
@@ -45,18 +54,26 @@ internal static class CopyCheck
     public static Task CheckNextAsync(LeaderRequests source, IEnumerable<PartitionCopy> copies) => FindRecordsAsync(
         source, copies.Where(copy => copy is { IsChecked: true, Lag: > 0 }), copy => (copy.Position, UsualBatchBytes), _ => -1);
 
-    /// <summary>For topics that are ordinary ones here. They must have the source's last record.</summary>
+    /// <summary>
+    /// For topics that are ordinary ones here. The source must end where it did at <c>import finish</c>. If that is unknown, the topics
+    /// must have the source's last record.
+    /// </summary>
     public static async Task CheckFinishedAsync(LeaderRequests source, LeaderRequests target, IReadOnlyList<PartitionCopy> copies)
     {
         await source.ListOffsetsAsync(copies, PartitionOffsets.Start, (copy, offset) => copy.SourceStart = offset);
         await ListSourceEndsAsync(source, copies);
         await target.ListOffsetsAsync(copies, PartitionOffsets.Start, (copy, offset) => copy.Start = offset);
         await target.ListOffsetsAsync(copies, PartitionOffsets.End, (copy, offset) => (copy.End, copy.Position) = (offset, offset));
-        foreach (PartitionCopy copy in copies.Where(copy => copy.IsHealthy && copy.End < copy.SourceEnd))
-            copy.Stop(Lacks(copy.SourceEnd - 1));
-        await CompareLastAsync(source, target, copies, copy => copy.SourceStableEnd, Lacks);
+        foreach (PartitionCopy copy in copies.Where(copy => copy.IsHealthy))
+        {
+            if (copy.SourceEnd > copy.Route.ImportedEnd) StopAsLacking(copy, copy.Route.ImportedEnd.Value);
+            else if (copy.SourceEnd > copy.End) StopAsLacking(copy, copy.SourceEnd - 1);
+        }
 
-        static string Lacks(long offset) => $"the source's record at offset {offset} is not here";
+        IEnumerable<PartitionCopy> inDoubt = copies.Where(copy => copy.SourceEnd != copy.Route.ImportedEnd);
+        await CompareLastAsync(source, target, inDoubt, copy => copy.SourceStableEnd, StopAsLacking);
+
+        static void StopAsLacking(PartitionCopy copy, long offset) => copy.Stop($"the source's record at offset {offset} is not here");
     }
 
     private static async Task ListSourceEndsAsync(LeaderRequests source, IReadOnlyList<PartitionCopy> copies)
@@ -67,30 +84,22 @@ internal static class CopyCheck
             copies, PartitionOffsets.End, (copy, offset) => copy.SourceStableEnd = Math.Min(offset, copy.SourceEnd), isCommitted: true);
     }
 
-    /// <summary>A copy that has only the holes before its first batch has not begun, and so has lost nothing.</summary>
-    public static async Task StopOvertakenAsync(LeaderRequests target, PartitionCopy[] behindStart)
-    {
-        // A record beyond the known end does not count: an importer has appended it since.
-        IReadOnlyDictionary<PartitionCopy, FoundRecord> first =
-            await FindRecordsAsync(target, behindStart.Where(one => one.Start == 0), _ => (0, UsualBatchBytes), one => one.End - 1);
-        foreach (PartitionCopy copy in behindStart.Where(copy => copy.IsHealthy && (copy.Start > 0 || first.ContainsKey(copy))))
-            copy.Stop($"the source has deleted the offsets {copy.End} to {copy.SourceStart - 1} before they were copied. {Remedy}");
-    }
-
     /// <summary>Looks for the last record of the shorter log in the longer one.</summary>
     private static async Task CompareLastAsync(
         LeaderRequests shorter, LeaderRequests longer, IEnumerable<PartitionCopy> copies, Func<PartitionCopy, long> endOf,
-        Func<long, string> reasonFor)
+        Action<PartitionCopy, long> differs)
     {
         IEnumerable<PartitionCopy> overlapping = copies.Where(copy => endOf(copy) > Math.Max(copy.Start, copy.SourceStart));
         IReadOnlyDictionary<PartitionCopy, FoundRecord> last =
             await FindRecordsAsync(shorter, overlapping, copy => (endOf(copy) - 1, UsualBatchBytes), copy => endOf(copy) - 1);
         IReadOnlyDictionary<PartitionCopy, FoundRecord> others =
             await FindRecordsAsync(longer, last.Keys, copy => (endOf(copy) - 1, last[copy].BatchBytes), copy => last[copy].Record.Offset);
-        foreach ((PartitionCopy copy, (RecordDigest record, _)) in last.Where(one => one.Key.IsHealthy))
+        foreach ((PartitionCopy copy, (RecordDigest record, _)) in last)
         {
+            if (!copy.IsHealthy || copy.IsCheckCutShort) continue;
             bool isThere = others.TryGetValue(copy, out FoundRecord other) && other.Record.Offset == record.Offset;
-            if (isThere ? other.Record != record : !copy.Route.IsCompacted) copy.Stop(reasonFor(record.Offset));
+            if (!isThere && copy.Route.IsCompacted) copy.IsLastRecordGone = true;
+            else if (!isThere || other.Record != record) differs(copy, record.Offset);
         }
     }
 
@@ -101,10 +110,10 @@ internal static class CopyCheck
     {
         ConcurrentDictionary<PartitionCopy, FoundRecord?> answered = new();
         List<PartitionCopy> open = [.. copies.Where(copy => copy.IsHealthy)];
-        while (open.Count > 0)
+        while (open.Count > 0 && !leaders.IsOverQuota)
         {
             ConcurrentBag<PartitionCopy> empty = [];
-            await leaders.FetchAsync(open.Take(PartitionsInRound), wanted, AnswerBytes, WaitMs, (copy, fetched) =>
+            await leaders.FetchAsync(open.Take(PartitionsInRound), wanted, AnswerBytes, leaders.StoredWaitMs, (copy, fetched) =>
             {
                 if (TryFindRecord(copy, fetched, upTo(copy), out FoundRecord? found)) answered[copy] = found;
                 else if (fetched.LastStableOffset <= wanted(copy).Offset) answered[copy] = null;
@@ -116,6 +125,7 @@ internal static class CopyCheck
             foreach (PartitionCopy copy in empty) copy.Fail($"a leader sends no batch for offset {wanted(copy).Offset}");
         }
 
+        foreach (PartitionCopy copy in open) copy.IsCheckCutShort = true;
         return answered.Where(one => one.Value is not null).ToDictionary(one => one.Key, one => one.Value!.Value);
     }
 

@@ -6,6 +6,8 @@ namespace Chronik.Admin;
 /// <param name="Differences">The first difference of each partition that has one.</param>
 internal sealed record VerifiedTopic(string Topic, long Records, IReadOnlyList<string> Differences);
 
+internal sealed record RecordDifference(long Offset, string Text);
+
 /// <summary>Compares all records of a topic at the offsets that both clusters have.</summary>
 /// <remarks>
 /// The clusters compact at different times, so one may have a record that the other has removed. That is no difference if both end with
@@ -19,27 +21,39 @@ internal sealed class CopyVerification(ImportClusters clusters, ImportStatus top
     private readonly Fetcher _source = new(clusters.Source, topic.Topic.Name) { PartitionBytes = FetchBytes, AnswerBytes = FetchBytes };
     private readonly Fetcher _target = new(clusters.Target, topic.Topic.Name) { PartitionBytes = FetchBytes, AnswerBytes = FetchBytes };
     private long _records;
+    private bool _awaitsTombstone; // The source has begun to remove a key, and may remove its tombstone at any time.
 
+    /// <summary>Also notes the <see cref="ExactTime"/> of an unfinished, compacted copy that is equal.</summary>
     public async Task<VerifiedTopic> RunAsync()
     {
+        long beganMs = ExactTime.NowMs;
         List<string> differences = [];
         foreach (PartitionCopy copy in topic.Partitions)
         {
-            Range range = new(copy.Name.Partition, Math.Max(copy.Start, copy.SourceStart), Math.Min(copy.End, copy.SourceStableEnd));
-            if (await FindDifferenceAsync(range) is { } difference) differences.Add($"partition {range.Partition}: {difference}");
+            if (await FindDifferenceAsync(copy, copy.End) is { } found) differences.Add($"partition {copy.Name.Partition}: {found.Text}");
         }
 
         if (differences.Count == 0 && topic.Problem is { } problem) differences.Add(problem);
+        if (topic.Topic is { IsImporting: true, IsCompacted: true })
+        {
+            if (differences.Count > 0) await ExactTime.TryWriteAsync(clusters, topic.Topic.Name, atMs: null);
+            else if (!_awaitsTombstone) await ExactTime.TryWriteAsync(clusters, topic.Topic.Name, beganMs);
+        }
+
         return new VerifiedTopic(topic.Topic.Name, _records, differences);
     }
 
-    private static string OnlyOnOneSide(bool isSource, long offset) =>
-        $"only the {(isSource ? "source" : "copy")} has the record at offset {offset}";
+    /// <summary>The first difference before an offset; null if there is none.</summary>
+    public Task<RecordDifference?> FindDifferenceAsync(PartitionCopy copy, long end) =>
+        FindDifferenceAsync(new Range(copy.Name.Partition, Math.Max(copy.Start, copy.SourceStart), Math.Min(end, copy.SourceStableEnd)));
+
+    private static RecordDifference OnlyOnOneSide(bool isSource, long offset) =>
+        new(offset, $"only the {(isSource ? "source" : "copy")} has the record at offset {offset}");
 
     private DigestReader Read(Fetcher fetcher, Range range) =>
         new(fetcher, range.Partition, range.From, range.End, clusters.Target.NewRetryTimeout());
 
-    private async Task<string?> FindDifferenceAsync(Range range)
+    private async Task<RecordDifference?> FindDifferenceAsync(Range range)
     {
         DigestReader originals = Read(_source, range);
         DigestReader copies = Read(_target, range);
@@ -52,7 +66,7 @@ internal sealed class CopyVerification(ImportClusters clusters, ImportStatus top
             count(1);
             if (original is { } record && copy?.Offset == record.Offset)
             {
-                if (record.DifferenceTo(copy.Value) is { } difference) return $"at offset {record.Offset}, {difference}";
+                if (record.DifferenceTo(copy.Value) is { } what) return new(record.Offset, $"at offset {record.Offset}, {what}");
                 doubtfulKeys.Remove(record.Key);
                 originals.Skip();
                 copies.Skip();
@@ -70,7 +84,7 @@ internal sealed class CopyVerification(ImportClusters clusters, ImportStatus top
     }
 
     /// <summary>Reads beyond the range, because a newer record there may be the reason why compaction has removed one.</summary>
-    private async Task<string?> CompareLastValuesAsync(Range range, HashSet<ulong> keys)
+    private async Task<RecordDifference?> CompareLastValuesAsync(Range range, HashSet<ulong> keys)
     {
         DigestReader originalReader = Read(_source, range with { End = long.MaxValue });
         DigestReader copyReader = Read(_target, range with { End = long.MaxValue });
@@ -80,9 +94,11 @@ internal sealed class CopyVerification(ImportClusters clusters, ImportStatus top
         foreach (ulong key in keys)
         {
             (RecordDigest original, RecordDigest copy) = (originals.GetValueOrDefault(key), copies.GetValueOrDefault(key));
+            _awaitsTombstone |= original.Offset >= range.End && original.Value == RecordDigest.Null && copy.Offset < original.Offset;
             if (Math.Max(original.Offset, copy.Offset) >= range.End) continue;
             (long atSource, long here) = (ValueOffset(original), ValueOffset(copy));
-            if (atSource != here) return $"a key's last value differs: see offset {Math.Max(atSource, here)}";
+            long offset = Math.Max(atSource, here);
+            if (atSource != here) return new(offset, $"a key's last value differs: see offset {offset}");
         }
 
         return null;

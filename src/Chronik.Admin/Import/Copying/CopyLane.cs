@@ -11,10 +11,11 @@ namespace Chronik.Admin;
 internal sealed class CopyLane(ImportClusters clusters, CopyRate rate)
 {
     private const int SmallestFetch = 64 << 10;
-    private const int FetchWaitMs = 200;
+    private const int IdleWaitMs = 200;
 
     private static readonly TimeSpan IdlePause = TimeSpan.FromMilliseconds(20); // Lets live records gather.
     private static readonly TimeSpan SlowRound = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(10);
 
     private long _round;
     private int _fetchBytes = SmallestFetch;
@@ -35,11 +36,11 @@ internal sealed class CopyLane(ImportClusters clusters, CopyRate rate)
         using LeaderRequests target = LeaderRequests.ToTarget(clusters);
         while (!end.IsCancellationRequested)
         {
-            PartitionCopy[] due = [.. Copies.Where(copy => copy.StopReason is null && copy.RetryAt.HasPassed)];
+            PartitionCopy[] due = [.. Copies.Where(copy => copy is { Missed: null, StopReason: null, RetryAt.HasPassed: true })];
             foreach (PartitionCopy copy in due) copy.BeginAttempt();
             await CopyCheck.CheckImportingAsync(source, target, [.. due.Where(copy => !copy.IsChecked)]);
             long began = Stopwatch.GetTimestamp();
-            int bytes = await CopyAsync(source, target, due);
+            int bytes = await CopyAsync(source, target, [.. due.Where(copy => copy.Missed is null)]);
             bool isRefused = due.Any(copy => copy.ServedInRound == _round && copy.Problem is not null);
             AdaptFetchSize(bytes, mustShrink: isRefused || Stopwatch.GetElapsedTime(began) > SlowRound);
             if (Array.Find(due, copy => copy.Problem is not null) is { } failed) _problem = $"{failed.Name}: {failed.Problem}";
@@ -68,29 +69,37 @@ internal sealed class CopyLane(ImportClusters clusters, CopyRate rate)
         _round++;
         IEnumerable<PartitionCopy> ordered = due.OrderBy(copy => _round % 2 == 0 ? copy.Lag : copy.ServedInRound);
         int size = Math.Min(_fetchBytes, FetchBytesMax);
+        int waitMs = due.Any(copy => copy is { IsHealthy: true, Lag: > 0 }) ? source.StoredWaitMs : IdleWaitMs;
         int bytes = 0;
+        long askedAtMs = ExactTime.NowMs;
         Dictionary<PartitionCopy, CopyAppend> appends = [];
-        await source.FetchAsync(ordered, copy => (copy.Position, size), size, FetchWaitMs, (copy, fetched) =>
+        await source.FetchAsync(ordered, copy => (copy.Position, size), size, waitMs, (copy, fetched) =>
         {
             bytes += fetched.Records?.Length ?? 0;
             if (Read(copy, fetched) is not { } append) return;
-            if (append.Changes(copy)) appends[copy] = append;
-            else copy.Position = append.Position;
+            if (append.Changes(copy) || copy.ReportAt.HasPassed) appends[copy] = append;
+            else Advance(copy, append.Position, askedAtMs);
         });
         await target.ImportAsync(appends.Keys, copy => appends[copy], (copy, result) =>
         {
             copy.Start = result.LogStartOffset;
             copy.End = appends[copy].End;
-            copy.Position = appends[copy].Position;
-        });
+            copy.ReportAt = Deadline.In(ReportInterval);
+            Advance(copy, appends[copy].Position, askedAtMs);
+        }, isFollowed: true);
         return bytes;
+    }
+
+    private static void Advance(PartitionCopy copy, long position, long askedAtMs)
+    {
+        copy.Position = position;
+        if (copy.Lag == 0) copy.CaughtUpAtMs = askedAtMs;
     }
 
     private CopyAppend? Read(PartitionCopy copy, FetchResponse.PartitionData fetched)
     {
         copy.SourceStart = fetched.LogStartOffset;
-        copy.SourceStableEnd = fetched.LastStableOffset;
-        copy.SourceEnd = fetched.HighWatermark;
+        copy.SetSourceEnds(fetched.LastStableOffset, fetched.HighWatermark);
         try
         {
             CopyAppend append = CopyAppend.Of(copy, fetched);

@@ -6,13 +6,26 @@ namespace Chronik.Admin;
 /// <param name="Lag">The offsets that remain to be copied; null while that is unknown for a partition.</param>
 /// <param name="Problem">A failure since the last report, which is being retried.</param>
 /// <param name="IsGrowthRefused">True while this cluster refuses partitions that the source has added.</param>
-internal sealed record ImportProgress(int Topics, long Bytes, long? Lag, string? Problem, bool IsGrowthRefused);
+internal sealed record ImportProgress(int Topics, long Bytes, long? Lag, string? Problem, bool IsGrowthRefused)
+{
+    /// <summary>The offsets behind the source's open transactions. They are not in <see cref="Lag"/>.</summary>
+    public long HeldOffsets { get; init; }
+
+    /// <summary>A partition whose transaction has been open for long; null if there is none.</summary>
+    public TopicPartition? Held { get; init; }
+}
+
+/// <param name="BytesPerSecond">Null for no limit.</param>
+/// <param name="SkipsDeleted">True to go on after records that the source has deleted, also if a group here needs them.</param>
+internal sealed record RunOptions(long? BytesPerSecond, bool SkipsDeleted);
 
 /// <summary>Follows an import.</summary>
 internal interface IImportObserver
 {
     /// <summary>Called several times in a second.</summary>
     void Progressed(ImportProgress progress);
+
+    void Note(string text);
 
     void Finished(string topic);
 
@@ -27,7 +40,7 @@ internal interface IImportObserver
 }
 
 /// <summary>Copies topics until each is finished or must stop. It watches both clusters' metadata, and lanes do the copying.</summary>
-internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, IImportObserver observer)
+internal sealed class Importer(ImportClusters clusters, RunOptions options, IImportObserver observer)
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MetadataAge = TimeSpan.FromSeconds(2);
@@ -36,6 +49,7 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
     private readonly HashSet<string> _active = [];
     private readonly HashSet<Guid> _copyIds = [];
     private readonly Dictionary<string, Deadline> _missingUntil = [];
+    private readonly TombstoneWatch _tombstones = new(clusters, observer.Note);
     private bool _hasAllRoutes;
     private bool _isGrowthRefused;
 
@@ -43,7 +57,7 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
     public async Task RunAsync(IEnumerable<string> topics)
     {
         _active.UnionWith(topics);
-        CopyRate rate = new(bytesPerSecond);
+        CopyRate rate = new(options.BytesPerSecond);
         await using CopyLanes lanes = new(clusters, rate);
         Deadline refreshAt = default;
         Deadline changeBrokersAt = Deadline.In(MetadataDelay);
@@ -59,17 +73,38 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
                 changeBrokersAt = Deadline.In(MetadataDelay);
             }
 
-            if (problem is not null || !_hasAllRoutes || refreshAt.HasPassed)
+            if (problem is not null || !_hasAllRoutes || refreshAt.HasPassed || MissingRecords(lanes).Any())
             {
                 problem = await TryRefreshAsync(lanes) ?? problem;
                 refreshAt = Deadline.In(MetadataAge);
             }
 
-            bool isLagKnown = _hasAllRoutes && lanes.Copies.All(copy => copy.IsChecked || copy.Lag > 0);
             if (_active.Count == 0) return;
-            long? lag = isLagKnown ? lanes.Copies.Sum(copy => copy.Lag) : null;
-            observer.Progressed(new(_active.Count, rate.Bytes, lag, problem, _isGrowthRefused));
+            observer.Progressed(ProgressOf([.. lanes.Copies], rate.Bytes, problem));
             await Task.Delay(Tick, clusters.Stop);
+        }
+    }
+
+    private static IEnumerable<PartitionCopy> MissingRecords(CopyLanes lanes) =>
+        lanes.Copies.Where(copy => copy is { Missed: not null, StopReason: null });
+
+    private ImportProgress ProgressOf(PartitionCopy[] copies, long bytes, string? problem)
+    {
+        bool isLagKnown = _hasAllRoutes && copies.All(copy => copy is { IsChecked: true, Missed: null } || copy.Lag > 0);
+        return new(_active.Count, bytes, isLagKnown ? copies.Sum(copy => copy.Lag) : null, problem, _isGrowthRefused)
+        {
+            HeldOffsets = copies.Sum(copy => copy.HeldOffsets),
+            Held = Array.Find(copies, copy => copy.LongTransactionAt.HasPassed)?.Name,
+        };
+    }
+
+    private async Task SkipMissedAsync(PartitionCopy[] copies)
+    {
+        if (!options.SkipsDeleted) await MissedRecords.StopIfNeededAsync(clusters, copies);
+        foreach (PartitionCopy copy in copies.Where(copy => copy.StopReason is null))
+        {
+            if (copy.Missed!.First > 0) observer.Note($"{copy.Name}: {copy.Missed}. The copy goes on after them");
+            copy.Missed = null;
         }
     }
 
@@ -78,6 +113,8 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
     {
         try
         {
+            await SkipMissedAsync([.. MissingRecords(lanes)]);
+
             // Taken before the metadata, which may show the true cause: the import is finished, or the source's topic is a new one.
             ILookup<string, string> stops =
                 lanes.Copies.Where(copy => copy.StopReason is not null).ToLookup(copy => copy.Name.Topic, copy => copy.StopReason!);
@@ -91,11 +128,12 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
             string? refusal = await GrowAllAsync(active.Where(one => one.Original?.Partitions > one.Copy?.Partitions));
             _isGrowthRefused = refusal is not null;
             await EndOrdinaryAsync([.. topics.Where(one => one.IsOrdinary).Select(one => one.Name)]);
+            await _tombstones.UpdateAsync(active, lanes.Copies);
             return refusal;
         }
         catch (ClientException e) when (e is { Error: KafkaError.TopicAuthorizationFailed, Subject: { } topic } && _active.Contains(topic))
         {
-            // Otherwise this topic would keep all others from learning of their new leaders.
+            // The topic may not get its new partitions. It must not keep the others from getting theirs.
             _active.Remove(topic);
             observer.Stopped(topic, e.Message);
             return e.Message;
@@ -109,7 +147,7 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
 
     private void StopIfDue(ImportTopic topic, string? stopReason)
     {
-        if ((topic.WhyOtherSource ?? WhyMissing(topic) ?? stopReason) is not { } reason) return;
+        if ((topic.Refusal ?? topic.WhyOtherSource ?? WhyMissing(topic) ?? stopReason) is not { } reason) return;
         observer.Stopped(topic.Name, reason);
         _active.Remove(topic.Name);
     }
@@ -129,7 +167,7 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
         }
 
         if (!names.Any(_active.Contains)) return;
-        IReadOnlyList<ImportStatus> others = await ImportStatus.ReadAsync(clusters, names.Where(_active.Contains));
+        IReadOnlyList<ImportStatus> others = await ImportSurvey.ReadAsync(clusters, names.Where(_active.Contains));
         foreach (ImportStatus status in others.Where(one => one.Topic.IsOrdinary))
         {
             observer.FoundOrdinary(status);

@@ -13,8 +13,21 @@ internal sealed class LeaderRequests(KafkaCluster cluster, string place, Func<Im
 {
     private const short ImportVersion = 0;
     private const sbyte ReadCommitted = 1;
+    private const int StoredWaitMaxMs = 10_000;
 
     private readonly ConnectionPool _connections = new(cluster.OpenAsync);
+    private long _pausedMs;
+
+    /// <summary>How long quotas may pause the fetches in all, before <see cref="IsOverQuota"/> is true; null for no limit.</summary>
+    public TimeSpan? PauseMax { get; set; }
+
+    public bool IsOverQuota => TimeSpan.FromMilliseconds(Interlocked.Read(ref _pausedMs)) > PauseMax;
+
+    /// <summary>
+    /// The wait of a fetch for records that exist. They may be only in an object store, and Kafka 3.6 and 3.7 cancel such a read when the
+    /// wait is over.
+    /// </summary>
+    public int StoredWaitMs => Math.Min(StoredWaitMaxMs, cluster.TimeoutMs / 2);
 
     public static LeaderRequests ToSource(ImportClusters clusters) => new(clusters.Source, "the source", route => route.Source);
 
@@ -54,6 +67,7 @@ internal sealed class LeaderRequests(KafkaCluster cluster, string place, Func<Im
             }
 
             FetchResponse answer = await Fetcher.SendAsync(leader, request);
+            Interlocked.Add(ref _pausedMs, answer.ThrottleTimeMs);
             foreach (PartitionCopy copy in led) Succeeds(copy, answer.ErrorCode);
             Dictionary<TopicPartition, PartitionCopy> asked = led.ToDictionary(copy => copy.Name);
             foreach (FetchResponse.FetchableTopicResponse topic in answer.Responses)
@@ -67,9 +81,10 @@ internal sealed class LeaderRequests(KafkaCluster cluster, string place, Func<Im
         });
 
     /// <summary>Appends to the copies. An empty append changes nothing, and only asks where a copy begins and ends.</summary>
+    /// <param name="isFollowed">True to tell the leaders that an importer keeps these copies current.</param>
     public Task ImportAsync(
         IEnumerable<PartitionCopy> copies, Func<PartitionCopy, CopyAppend> appendOf,
-        Action<PartitionCopy, ImportResponse.ImportResult> take) => AskAsync(copies, async (leader, led) =>
+        Action<PartitionCopy, ImportResponse.ImportResult> take, bool isFollowed = false) => AskAsync(copies, async (leader, led) =>
         {
             ImportRequest request = new();
             foreach (PartitionCopy copy in led)
@@ -83,6 +98,8 @@ internal sealed class LeaderRequests(KafkaCluster cluster, string place, Func<Im
                     EndOffset = copy.End,
                     LogStartOffset = append.Start,
                     Batches = append.Batches.IsEmpty ? null : new MemoryRecords(append.Batches),
+                    IsFollowed = isFollowed,
+                    SourceEpoch = isFollowed ? copy.Route.Source.Epoch : -1,
                 });
             }
 
@@ -118,7 +135,8 @@ internal sealed class LeaderRequests(KafkaCluster cluster, string place, Func<Im
             if (broker < 0) throw new ClientException("a partition has no leader");
             connection = await _connections.BorrowAsync(cluster.AddressOf(broker));
             await ask(connection, led);
-            _connections.Return(connection);
+            if (IsOverQuota) _connections.Close(connection); // The broker would let the next request on it wait, too.
+            else _connections.Return(connection);
         }
         catch (Exception e) when (e is ConnectionLostException or ClientException) // A broker that dies also breaks TLS and logins.
         {

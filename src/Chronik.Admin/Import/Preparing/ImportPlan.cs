@@ -25,10 +25,14 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
 
     public async Task<ImportPlan> PlanAsync(IReadOnlyCollection<string> names)
     {
-        IReadOnlyList<ImportTopic> topics = await ImportSetup.ChooseWithSchemasAsync(clusters, names, options, _notes.Add);
-        bool hasNoteOnSchemas = _notes.Count > 0;
+        IReadOnlyList<ImportTopic> chosen = await ImportSetup.ChooseWithSchemasAsync(clusters, names, options, _notes.Add);
+        bool hasNoteOnSchemas = _notes.Count > 0 || chosen.Any(one => one is { Name: TopicNames.Schemas, Refusal: not null });
+        foreach (IGrouping<string?, string> alike in chosen.GroupBy(one => one.Refusal, one => one.Name).Where(one => one.Key is not null))
+            Note(alike, $"not copied: {alike.Key}");
+        ImportTopic[] topics = [.. chosen.Where(one => one.Refusal is null)];
         IReadOnlyList<PlannedTopic> planned = await PlanTopicsAsync(topics);
-        IReadOnlyList<SourceGroup> groups = await TryAsync("groups", () => SourceGroup.ListAsync(clusters, topics.Select(one => one.Name)));
+        IReadOnlyList<SourceGroup> groups =
+            await TryAsync("groups", () => SourceGroup.ListAsync(clusters, topics.Select(one => one.Name), _notes.Add));
         Note(groups.Where(one => one.IsShared).Select(one => one.Group), "a share group brings only its start offsets, and no settings");
 
         bool hasSchemas = topics.Any(topic => topic.Name == TopicNames.Schemas);
@@ -43,7 +47,7 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
 
     private async Task<IReadOnlyList<PlannedTopic>> PlanTopicsAsync(IReadOnlyList<ImportTopic> topics)
     {
-        IReadOnlyList<ImportStatus> states = await ImportStatus.ReadAsync(clusters, topics.Select(topic => topic.Name));
+        IReadOnlyList<ImportStatus> states = await ImportSurvey.ReadAsync(clusters, topics.Select(topic => topic.Name));
         List<(string Topic, string Text)> notes =
             [.. states.Where(one => one.Problem is not null).Select(one => (one.Topic.Name, one.Problem!))];
         foreach (NewCopy copy in await NewCopy.PlanAsync(clusters, topics, options))
@@ -57,7 +61,7 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
         if (sizes.Count == 0 || sizes.Values.Sum() > LongCopyBytes)
         {
             IEnumerable<string> expiring = topics.Where(one => one.Copy is null && one.Original!.HasRetention).Select(one => one.Name);
-            Note(expiring, "the source's retention may overtake a long copy, which then stops. Raise it first");
+            Note(expiring, "the source's retention may delete records before a long copy has them. Raise it first");
         }
 
         return

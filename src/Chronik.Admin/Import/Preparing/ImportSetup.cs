@@ -29,10 +29,13 @@ internal static class ImportSetup
 
     /// <summary>Returns the topics to copy. The observer hears of all others.</summary>
     public static async Task<IReadOnlyList<string>> RunAsync(
-        ImportClusters clusters, IReadOnlyCollection<string> names, CopyOptions options, IImportObserver observer, Action<string> note)
+        ImportClusters clusters, IReadOnlyCollection<string> names, CopyOptions options, IImportObserver observer)
     {
-        IReadOnlyList<ImportTopic> topics = await ChooseWithSchemasAsync(clusters, names, options, note);
-        foreach (ImportStatus one in await ImportStatus.ReadAsync(clusters, topics.Where(one => one.IsOrdinary).Select(one => one.Name)))
+        Action<string> note = observer.Note;
+        IReadOnlyList<ImportTopic> chosen = await ChooseWithSchemasAsync(clusters, names, options, note);
+        foreach (ImportTopic refused in chosen.Where(one => one.Refusal is not null)) observer.Stopped(refused.Name, refused.Refusal!);
+        ImportTopic[] topics = [.. chosen.Where(one => one.Refusal is null)];
+        foreach (ImportStatus one in await ImportSurvey.ReadAsync(clusters, topics.Where(one => one.IsOrdinary).Select(one => one.Name)))
             observer.FoundOrdinary(one);
 
         // ACLs come only with new topics, so that a restart does not bring back those that were deleted here.

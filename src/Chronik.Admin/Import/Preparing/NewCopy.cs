@@ -21,9 +21,9 @@ internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<str
     /// <summary>These settings refer to the source's brokers or to its object store.</summary>
     private static readonly string[] NeverCopied =
     [
-        TopicConfigs.LeaderThrottledReplicas, TopicConfigs.FollowerThrottledReplicas, TopicConfigs.LeaderDataCenter, ImportConfigs.Source,
+        TopicConfigs.LeaderThrottledReplicas, TopicConfigs.FollowerThrottledReplicas, TopicConfigs.LeaderDataCenter,
         TopicConfigs.RemoteStorageEnable, TopicConfigs.RemoteCopyDisable, TopicConfigs.RemoteDeleteOnDisable,
-        TopicConfigs.LocalRetentionMs, TopicConfigs.LocalRetentionBytes,
+        TopicConfigs.LocalRetentionMs, TopicConfigs.LocalRetentionBytes, .. ImportConfigs.Names,
     ];
 
     /// <summary>For the topics that have no copy yet.</summary>

@@ -9,9 +9,13 @@ namespace Chronik.Admin;
 internal sealed record ImportedOffset(string Topic, int Partition, long Offset, long? Kept);
 
 /// <summary>Copies the offsets of a stopped group. It never replaces an offset that the group has here.</summary>
-internal sealed class GroupImport(ImportClusters clusters, string group, Action<string> note)
+/// <param name="verify">Compares a compacted topic whose copy may have missed a tombstone; null to skip that.</param>
+internal sealed class GroupImport(ImportClusters clusters, string group, VerifyTopic? verify, Action<string> note)
 {
     private const short StableFetchVersion = 7;
+
+    public static ClientException StillRuns(string group) => new(
+        $"{group}: the group still runs at the source. Stop its consumers first. A killed one counts until its session expires.");
 
     /// <param name="topics">Null for all imported topics in which the group has offsets.</param>
     /// <exception cref="ClientException">The group runs, or could not continue at its exact records.</exception>
@@ -22,11 +26,12 @@ internal sealed class GroupImport(ImportClusters clusters, string group, Action<
         ILookup<string, KeyValuePair<TopicPartition, long>> byTopic = commits.Offsets.ToLookup(one => one.Key.Topic);
         if (Words.FirstFew(byTopic.Select(one => one.Key).Except(topics.Select(one => one.Topic.Name))) is { Length: > 0 } others)
             note($"{group} also has offsets in {others}, which are not copied now. It needs them, too, before it starts here");
-        topics = await ImportStatus.WaitAsync(
+        topics = await ImportSurvey.WaitAsync(
             clusters, topics, topic => byTopic[topic.Topic.Name].Sum(one => Missing(topic, one.Key, one.Value)), note);
+        if (verify is not null) ImportSurvey.ThrowIfAnyProblem(await ImportSurvey.VerifyAsync(topics, one => one.MayMissTombstone, verify));
 
         // The group may have run at the source during the wait.
-        if ((await ReadSourceAsync()).Offsets.Except(commits.Offsets).Any()) throw StillRuns();
+        if ((await ReadSourceAsync()).Offsets.Except(commits.Offsets).Any()) throw StillRuns(group);
         GroupProgress here =
             await GroupDescription.ProgressAsync(clusters.Target, group, await GroupDescription.RosterAsync(clusters.Target, group));
         List<ImportedOffset> offsets = [];
@@ -74,12 +79,10 @@ internal sealed class GroupImport(ImportClusters clusters, string group, Action<
         throw new ClientException($"{group}: {name}: its offset {offset} is beyond the source's end, {copy.SourceEnd}. Reset it there.");
     }
 
-    private ClientException StillRuns() => new($"{group}: the group still runs at the source. Stop its consumers first.");
-
     private async Task<IReadOnlyList<ImportStatus>> FindImportedAsync(Commits commits)
     {
-        IReadOnlyList<ImportStatus> all = await ImportStatus.ReadAsync(clusters, commits.Offsets.Keys.Select(one => one.Topic).Distinct());
-        ImportStatus[] imported = [.. all.Where(one => one.Topic is { Original: not null, Copy: not null })];
+        IReadOnlyList<ImportStatus> all = await ImportSurvey.ReadAsync(clusters, commits.Offsets.Keys.Select(one => one.Topic).Distinct());
+        ImportStatus[] imported = [.. all.Where(one => one.Topic is { IsUnknownToSource: false, Copy: not null })];
         return imported.Length > 0
             ? imported
             : throw new ClientException($"{group} has no offsets in an imported topic. `chronik import run` copies its topics.");
@@ -89,7 +92,8 @@ internal sealed class GroupImport(ImportClusters clusters, string group, Action<
     {
         GroupRoster roster = await GroupDescription.RosterAsync(clusters.Source, group)
             ?? throw new ClientException($"{group}: the source has no such group. `chronik import status` lists its groups.");
-        if (roster.Members.Count > 0) throw StillRuns();
+        if (StreamsApplication.HasOnlyItsThreads(roster)) roster = await StreamsApplication.AwaitExpiryAsync(clusters.Source, group, note);
+        if (roster.Members.Count > 0) throw StillRuns(group);
         if (roster.Kind == GroupRoster.Share)
             return new(IsShared: true, (await GroupDescription.ProgressAsync(clusters.Source, group, roster)).Committed, []);
 

@@ -8,34 +8,34 @@ namespace Chronik.Admin;
 /// <summary>Opens imported topics for producers, once the source is quiet and all of it is here. It may be repeated.</summary>
 /// <param name="quiet">How long the source must not have grown.</param>
 /// <param name="verify">Compares a compacted topic, whose copy may have missed a tombstone; null to skip that.</param>
-internal sealed class ImportFinish(
-    ImportClusters clusters, TimeSpan quiet, Func<ImportStatus, Task<VerifiedTopic>>? verify, Action<string> note)
+internal sealed class ImportFinish(ImportClusters clusters, TimeSpan quiet, VerifyTopic? verify, Action<string> note)
 {
+    private const int SettingLengthMax = short.MaxValue; // Of a string in Kafka's protocol.
+
     private Dictionary<TopicPartition, long> _sourceEnds = [];
 
     /// <exception cref="ClientException">A topic is not ready. Then none is opened.</exception>
     public async Task RunAsync(IReadOnlyCollection<string> names)
     {
-        IReadOnlyList<ImportStatus> topics = await ImportStatus.ReadWithNextAsync(clusters, names);
-        topics = await ImportStatus.WaitAsync(clusters, topics, topic => topic.LacksPartitions ? 1 : 0, note);
+        IReadOnlyList<ImportStatus> topics = await ImportSurvey.ReadWithNextAsync(clusters, names);
+        topics = await ImportSurvey.WaitAsync(clusters, topics, topic => topic.LacksPartitions ? 1 : 0, note);
         Deadline quietAt = Deadline.In(quiet);
         await RequireNoTransactionAsync(topics);
         _sourceEnds = topics.SelectMany(topic => topic.Partitions).ToDictionary(copy => copy.Name, copy => copy.SourceEnd);
-        topics = await ImportStatus.WaitAsync(clusters, topics, Missing, note);
-        foreach (ImportStatus topic in topics.Where(one => one.Topic is { IsImporting: true, IsCompacted: true }))
+        topics = await ImportSurvey.WaitAsync(clusters, topics, Missing, note);
+        if (verify is not null)
         {
-            if (verify is not null && (await verify(topic)).Differences is [var first, ..])
-                throw new ClientException($"{topic.Topic.Name}: {first}. {CopyCheck.Remedy}.");
+            ImportSurvey.ThrowIfAnyProblem(
+                await ImportSurvey.VerifyAsync(topics, one => one.Topic is { IsImporting: true, IsCompacted: true }, verify));
         }
 
-        IReadOnlyList<SourceGroup> groups = [.. (await SourceGroup.ListAsync(clusters, names)).Where(group => !group.IsMoved)];
         await Task.Delay(quietAt.Left, clusters.Stop);
-        topics = await ImportStatus.WaitAsync(clusters, await ImportStatus.ReadAsync(clusters, names), Missing, note);
-        foreach (string warning in topics.SelectMany(topic => topic.Warnings())) note(warning);
-        foreach (ImportStatus topic in topics.Where(one => one.Topic.IsImporting)) await OpenAsync(topic.Topic.Name);
+        topics = await ImportSurvey.WaitAsync(clusters, await ImportSurvey.ReadAsync(clusters, names), Missing, note);
+        foreach (ImportStatus topic in topics.Where(one => one.Topic.IsImporting)) await OpenAsync(topic);
 
-        // Groups come last, because producers wait for the opening, and a refused command must have moved no group.
-        foreach (SourceGroup group in groups) await MoveAsync(group, topics);
+        // All else comes afterwards, because producers wait for the opening, and a refused command must have moved no group.
+        foreach (string warning in topics.SelectMany(topic => topic.Warnings())) note(warning);
+        foreach (SourceGroup group in await ListGroupsAsync(names)) await MoveAsync(group, topics);
     }
 
     /// <exception cref="ClientException">The source has grown.</exception>
@@ -71,11 +71,34 @@ internal sealed class ImportFinish(
         return unknown.FirstOrDefault(one => one.Partition == name.Partition) is { } open ? $"producer {open.ProducerId}" : null;
     }
 
-    private Task OpenAsync(string topic) => clusters.Target.RetryAsync(topic, async () =>
+    private Task OpenAsync(ImportStatus topic) => clusters.Target.RetryAsync(topic.Topic.Name, async () =>
     {
-        await TopicSettings.AlterAsync(clusters.Target, topic, [(ImportConfigs.Source, null)]);
+        await TopicSettings.AlterAsync(clusters.Target, topic.Topic.Name, [(ImportConfigs.Source, null), .. NotesOf(topic)]);
         return (true, KafkaError.None);
     });
+
+    /// <summary>Without the ends, <c>import status</c> falls back on the source's last records.</summary>
+    private IEnumerable<(string Name, string? Value)> NotesOf(ImportStatus topic)
+    {
+        if (!clusters.TakesNotes) yield break;
+        yield return (ImportConfigs.ExactAt, null);
+        string ends = string.Join(',', topic.Partitions.Select(copy => copy.SourceEnd));
+        if (ends.Length <= SettingLengthMax) yield return (ImportConfigs.Ends, ends);
+    }
+
+    /// <summary>The groups that have not moved. The topics are open by now, so a failure does not fail the command.</summary>
+    private async Task<IEnumerable<SourceGroup>> ListGroupsAsync(IEnumerable<string> topics)
+    {
+        try
+        {
+            return (await SourceGroup.ListAsync(clusters, topics, note)).Where(group => !group.IsMoved);
+        }
+        catch (Exception e) when (e is ClientException or ConnectionLostException)
+        {
+            note($"no group is moved, and each needs `chronik import group`: {e.Message}");
+            return [];
+        }
+    }
 
     /// <summary>A group that cannot move now loses nothing: <c>import group</c> also works after the import.</summary>
     private async Task MoveAsync(SourceGroup group, IReadOnlyList<ImportStatus> topics)
@@ -83,10 +106,11 @@ internal sealed class ImportFinish(
         try
         {
             if (group.IsRunning is null) throw new ClientException($"{group.Group}: the source cannot tell whether its consumers run.");
-            await new GroupImport(clusters, group.Group, note).RunAsync(topics);
+            if (group.IsRunning == true) throw GroupImport.StillRuns(group.Group);
+            await new GroupImport(clusters, group.Group, verify: null, note).RunAsync(topics);
             note($"copied the offsets of the group {group.Group} in {Words.FirstFew(group.Topics)}");
         }
-        catch (ClientException e)
+        catch (Exception e) when (e is ClientException or ConnectionLostException)
         {
             note($"a group is not moved, and needs `chronik import group`: {e.Message}");
         }

@@ -8,22 +8,25 @@ namespace Chronik.Admin;
 /// <param name="IsMoved">True if it has offsets here in the same partitions, and none is behind the source's.</param>
 internal sealed record SourceGroup(string Group, IReadOnlyList<string> Topics, bool IsShared, bool? IsRunning, bool IsMoved)
 {
-    public static async Task<IReadOnlyList<SourceGroup>> ListAsync(ImportClusters clusters, IEnumerable<string> topics)
+    /// <param name="note">Is told of the groups whose offsets the source does not show. They may read the topics, too.</param>
+    public static async Task<IReadOnlyList<SourceGroup>> ListAsync(ImportClusters clusters, IEnumerable<string> topics, Action<string> note)
     {
-        HashSet<string> wanted = [.. topics];
-        IReadOnlyList<GroupEntry> entries = [.. (await GroupListing.ListAsync(clusters.Source)).DistinctBy(entry => entry.Group)];
-        Dictionary<string, GroupProgress> atSource = await GroupListing.ProgressAsync(clusters.Source, entries);
-        Dictionary<string, GroupProgress> here = await GroupListing.ProgressAsync(
-            clusters.Target, [.. (await GroupListing.ListAsync(clusters.Target)).Where(entry => atSource.ContainsKey(entry.Group))]);
+        string[] names = [.. topics];
+        List<(string Group, KafkaError Error)> refused = [];
+        IReadOnlyList<GroupPosition> atSource =
+            await GroupPosition.ListAsync(clusters.Source, names, (group, error) => refused.Add((group, error)));
+        foreach (IGrouping<KafkaError, string> alike in refused.GroupBy(one => one.Error, one => one.Group))
+            note($"groups are left out, because the source refuses to show their offsets ({alike.Key}): {Words.FirstFew(alike)}");
+
+        Dictionary<(string, TopicPartition), long> here = (await GroupPosition.ListAsync(clusters.Target, names))
+            .ToDictionary(one => (one.Group.Group, one.Partition), one => one.Offset);
         List<SourceGroup> groups = [];
-        foreach (GroupEntry entry in entries)
+        foreach (IGrouping<GroupEntry, GroupPosition> positions in atSource.GroupBy(one => one.Group))
         {
-            KeyValuePair<TopicPartition, long>[] offsets =
-                [.. atSource[entry.Group].Committed.Where(one => wanted.Contains(one.Key.Topic))];
-            if (offsets.Length == 0) continue;
-            bool isMoved = offsets.All(one => here.GetValueOrDefault(entry.Group)?.Committed.Find(one.Key) >= one.Value);
-            string[] read = [.. offsets.Select(one => one.Key.Topic).Distinct().Order(StringComparer.Ordinal)];
-            bool? isRunning = entry.IsSimple ? null : entry.State is not ("Empty" or "Dead");
+            GroupEntry entry = positions.Key;
+            bool isMoved = positions.All(one => here.Find((entry.Group, one.Partition)) >= one.Offset);
+            string[] read = [.. positions.Select(one => one.Partition.Topic).Distinct().Order(StringComparer.Ordinal)];
+            bool? isRunning = entry.IsSimple ? null : entry.HasMembers;
             groups.Add(new SourceGroup(entry.Group, read, entry.IsShared, isRunning, isMoved));
         }
 

@@ -1,4 +1,3 @@
-using Chronik.Admin;
 using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
@@ -56,30 +55,12 @@ public sealed class ImportCopyTests(ImportFixture import) : IClassFixture<Import
         await import.AssertEqualAsync("begun", records: 1);
     }
 
-    [Fact]
-    public async Task A_first_record_that_arrives_during_a_check_is_not_taken_for_a_loss()
-    {
-        await import.PlantSourceAsync("racing", [Batch("9 a 1")], start: 9);
-        await import.PlantCopyAsync("racing", [Batch("9 a 1")]);
-        PartitionCopy result = await UseAsync(import.Source, source => UseAsync(import.Target, async target =>
-        {
-            ImportClusters clusters = new(source, target);
-            ImportRoute route = (await ImportStatus.ReadAsync(clusters, ["racing"]))[0].Partitions[0].Route;
-            PartitionCopy seenEarlier = new(route) { SourceStart = 9, End = 5 };
-            using LeaderRequests leaders = LeaderRequests.ToTarget(clusters);
-            await CopyCheck.StopOvertakenAsync(leaders, [seenEarlier]);
-            return seenEarlier;
-        }));
-        Assert.True(result.IsHealthy, result.StopReason ?? result.Problem);
-    }
-
     [Theory]
-    [InlineData("shorter", "0 a 1", 0, "the source ends at offset 1, and the copy at 2")]
-    [InlineData("regrown", "0 a 1,1 b 9,2 c 3", 0, "no longer has the record that was copied to offset 1")]
-    [InlineData("overtaken", "5 f 6", 5, "deleted the offsets 2 to 4 before they were copied")]
-    public async Task A_source_that_does_not_continue_the_copy_stops_the_topic(string topic, string source, long start, string reason)
+    [InlineData("shorter", "0 a 1", "the source ends at offset 1, and the copy at 2")]
+    [InlineData("regrown", "0 a 1,1 b 9,2 c 3", "no longer has the record that was copied to offset 1")]
+    public async Task A_source_that_does_not_continue_the_copy_stops_the_topic(string topic, string source, string reason)
     {
-        await import.PlantSourceAsync(topic, source.Split(',').Select(Batch), start: start);
+        await import.PlantSourceAsync(topic, source.Split(',').Select(Batch));
         await import.PlantCopyAsync(topic, [Batch("0 a 1"), Batch("1 b 2")]);
         foreach (string command in (string[])["run", "status", "finish"]) await import.RefusedAsync($"{command} {topic}", reason);
         Assert.Equal(["1", "2"], (await import.Target.Broker.ReadAsync(topic)).Select(record => record.Value));
@@ -164,7 +145,8 @@ public sealed class ImportCopyTests(ImportFixture import) : IClassFixture<Import
         await import.PlantCopyAsync(topic, $"{copy},9 z 9".Split(',').Select(Batch));
         if (difference is null) Assert.Equal($"{topic}\t2\tequal\n", await import.OutputAsync($"verify {topic}"));
         else await import.RefusedAsync($"verify {topic}", difference);
-        if (difference is not null && policy == "compact") await import.RefusedAsync($"finish {topic}", difference);
+        if (difference is null || policy != "compact") return;
+        foreach (string command in (string[])["status", "finish"]) await import.RefusedAsync($"{command} {topic}", difference);
     }
 
     [Fact]

@@ -48,6 +48,13 @@ public sealed class ImportFixture : IAsyncLifetime
             return (answer, Refusal.OfLeader(answer.Partitions[0].ErrorCode));
         }));
 
+    /// <summary>Commits an offset of partition 0, also one that the partition does not have.</summary>
+    internal static Task CommitAsync(BrokerFixture broker, string group, string topic, long offset) => UseAsync(broker, async cluster =>
+    {
+        await new GroupReset(group, IsShared: false, [new ResetRow(topic, Partition: 0, From: null, offset)]).ApplyAsync(cluster);
+        return true;
+    });
+
     /// <summary>Gives the source a topic with any offsets, by importing it there.</summary>
     internal async Task PlantSourceAsync(string topic, IEnumerable<byte[]> batches, string policy = "delete", long start = 0)
     {
@@ -67,10 +74,17 @@ public sealed class ImportFixture : IAsyncLifetime
 
     internal Task<string> OutputAsync(string command) => Target.OutputAsync($"import {command} {From}");
 
+    internal Task<Answer> RunAsync(string command) => Target.RunAsync($"import {command} {From}");
+
     internal Task RefusedAsync(string command, string cause) =>
         Target.RefusedAsync($"import {command} {From}", cause).WaitAsync(Eventually.Timeout);
 
-    internal RunningImport Start(string arguments) => new(stop => Target.RunAsync($"import run {arguments} {From}", stop: stop));
+    internal RunningImport Start(string arguments, string verb = "run")
+    {
+        SharedText errors = new();
+        string command = $"import {verb} {arguments} {From}";
+        return new(stop => Target.RunAsync(command, Stream.Null, said: errors, stop: stop)) { Errors = errors };
+    }
 
     /// <summary>Runs the import until it has caught up.</summary>
     internal async Task CopyAsync(string topic)
@@ -99,6 +113,11 @@ internal sealed class RunningImport : IAsyncDisposable
     private readonly Task<Answer> _answer;
 
     public RunningImport(Func<CancellationToken, Task<Answer>> run) => _answer = run(_stop.Token);
+
+    public SharedText? Errors { private get; init; }
+
+    public Task SaysAsync(string text) =>
+        Eventually.GetAsync(() => Task.FromResult(Errors!.ToString()), said => said.Contains(text, StringComparison.Ordinal));
 
     public Task<Answer> EndAsync() => _answer.WaitAsync(Eventually.Timeout);
 

@@ -38,6 +38,7 @@ public sealed class ImportSwitchTests(ImportFixture import) : IClassFixture<Impo
         await producer.ProduceAsync("sales", new() { Value = "aborted" });
         await using RunningImport running = import.Start("sales");
         await import.RefusedAsync("finish sales", @"open transaction of producer \d+ with the transactional.id till, from offset 3");
+        Assert.Matches("sales-0: 1 offset cannot be copied until an open transaction ends", (await import.RunAsync("status sales")).Errors);
 
         producer.AbortTransaction(Eventually.Timeout);
         await import.CaughtUpAsync("sales");
@@ -86,6 +87,33 @@ public sealed class ImportSwitchTests(ImportFixture import) : IClassFixture<Impo
         await import.RefusedAsync("group billing", "its offset is 2 here, and 3 at the source");
         await import.OutputAsync("finish orders --quiet-for 0s");
         Assert.Matches("billing\tunknown\tnot moved\torders\nidle\tstopped\tmoved", await import.OutputAsync("status orders"));
+    }
+
+    [Fact]
+    public async Task A_streams_application_is_awaited_until_its_session_ends_and_its_own_topics_are_named()
+    {
+        foreach (string topic in (string[])["shop-in", "shop-counts-changelog"]) await CreateAsync(topic, "a");
+        await using RunningImport running = import.Start("shop-in shop-counts-changelog");
+        foreach (string topic in (string[])["shop-in", "shop-counts-changelog"]) await import.CaughtUpAsync(topic);
+        ConsumerConfig config = new()
+        {
+            BootstrapServers = import.Source.Broker.BootstrapServers,
+            GroupId = "shop",
+            ClientId = "shop-1-StreamThread-1-consumer",
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+            EnableAutoCommit = false,
+        };
+        using IConsumer<Ignore, Ignore> thread = new ConsumerBuilder<Ignore, Ignore>(config).Build();
+        thread.Subscribe("shop-in");
+        thread.Commit(thread.Consume(Eventually.Timeout));
+
+        await using RunningImport moving = import.Start("shop", verb: "group");
+        await moving.SaysAsync("a closed Kafka Streams application stays in its group");
+        thread.Close();
+
+        Answer answer = await moving.EndAsync();
+        Assert.Equal((0, "shop-in\t0\t1\tcopied\n"), (answer.Code, answer.Output));
+        Assert.EndsWith("chronik import finish shop-counts-changelog", answer.Errors.TrimEnd(), StringComparison.Ordinal);
     }
 
     private static IProducer<Null, string> Producer(BrokerFixture broker, string clientId, string? transactionalId)

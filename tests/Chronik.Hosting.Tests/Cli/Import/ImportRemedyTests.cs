@@ -1,0 +1,116 @@
+using Chronik.Admin;
+using Confluent.Kafka;
+using static Chronik.Cli.Tests.ImportFixture;
+
+namespace Chronik.Cli.Tests;
+
+/// <summary>What lets a stopped copy go on, and what the groups here lose by that: nothing.</summary>
+public sealed class ImportRemedyTests(ImportFixture import) : IClassFixture<ImportFixture>
+{
+    private static IEnumerable<byte[]> Batches(string records) => records.Split(',').Select(Batch);
+
+    [Theory]
+    [InlineData("purged", 5, 1)]
+    [InlineData("drained", 6, 0)]
+    public async Task A_deletion_ahead_of_the_copy_is_skipped_and_reported(string topic, long start, int records)
+    {
+        await import.PlantSourceAsync(topic, Batches("5 f 6"), start: start);
+        await import.PlantCopyAsync(topic, Batches("0 a 1,1 b 2"));
+        await CommitAsync(import.Target, $"{topic}-reader", topic, start);
+        string deleted = $"{topic}-0: the source has deleted the offsets 2 to {start - 1} before they were copied";
+        Answer before = await import.RunAsync($"status {topic}");
+        Assert.Equal(0, before.Code);
+        Assert.StartsWith($"{topic}\timporting\t1\t", before.Output, StringComparison.Ordinal);
+        Assert.Contains(deleted, before.Errors, StringComparison.Ordinal);
+
+        await using RunningImport running = import.Start(topic);
+        await import.OutputAsync($"finish {topic} --quiet-for 0s");
+
+        Assert.Contains(deleted, (await running.EndAsync()).Errors, StringComparison.Ordinal);
+        await import.AssertEqualAsync(topic, records);
+    }
+
+    [Fact]
+    public async Task A_deletion_that_a_group_here_would_miss_stops_the_topic_until_the_operator_accepts_it()
+    {
+        await import.PlantSourceAsync("needed", Batches("5 f 6"), start: 5);
+        await import.PlantCopyAsync("needed", Batches("0 a 1,1 b 2"));
+        await CommitAsync(import.Target, "slow", "needed", 1);
+
+        const string Reason = "offsets 2 to 4 before they were copied, and the group slow is only at offset 1.*offset 2.*--skip-deleted";
+        foreach (string command in (string[])["run", "status", "finish"]) await import.RefusedAsync($"{command} needed", Reason);
+        await import.RefusedAsync("restart needed", "slow is at offset 1, and only the copy has the records before 2");
+        Assert.Equal(["1", "2"], (await import.Target.Broker.ReadAsync("needed")).Select(record => record.Value));
+
+        await using RunningImport running = import.Start("needed --skip-deleted");
+        await Eventually.TrueAsync(async () => (await import.RunAsync("status needed")).Code == 0);
+        await import.CaughtUpAsync("needed");
+        await import.AssertEqualAsync("needed", records: 1);
+    }
+
+    [Fact]
+    public async Task A_copy_begins_again_with_its_settings_and_its_groups_keep_their_positions()
+    {
+        await import.PlantSourceAsync("cut", Batches("0 a 1,1 b 2,2 c 9,3 d 4"));
+        await import.PlantCopyAsync("cut", Batches("0 a 1,1 b 2,2 c 3"));
+        await import.Target.OutputAsync("topic config cut segment.bytes=5MB");
+        string settings = await import.Target.OutputAsync("topic config cut");
+        await CommitAsync(import.Target, "billing", "cut", 2);
+        await import.RefusedAsync("status cut", "offset 2: its log was truncated. `chronik import restart`");
+
+        Assert.Matches("empty.*keep their positions.*billing", await import.OutputAsync("restart cut"));
+
+        Assert.Equal(settings, await import.Target.OutputAsync("topic config cut"));
+        using IConsumer<Ignore, string> consumer = Consumer("billing");
+        consumer.Subscribe("cut");
+        await import.CopyAsync("cut");
+        Assert.Equal("9", consumer.Consume(Eventually.Timeout).Message.Value);
+        consumer.Close();
+        await import.AssertEqualAsync("cut", records: 4);
+
+        // The offset was committed before the restart, but it still goes with its topic.
+        Assert.Matches("its deletion erases: billing at 2 in partition 0", (await import.Target.RunAsync("topic delete cut")).Errors);
+        await Eventually.TrueAsync(async () => (await PositionsAsync("cut")).Count == 0);
+    }
+
+    [Theory]
+    [InlineData("replaced", "0 a 1,1 b 9,2 c 9,3 d 4")]
+    [InlineData("shortened", "0 a 1")]
+    public async Task A_group_that_has_read_what_the_source_has_lost_must_go_back_first(string topic, string source)
+    {
+        await import.PlantSourceAsync(topic, Batches(source));
+        await import.PlantCopyAsync(topic, Batches("0 a 1,1 b 2,2 c 3"));
+        await CommitAsync(import.Target, topic, topic, 3);
+        string reset = $"group reset {topic} --topic {topic} -p 0 --to 1 --execute";
+        await import.RefusedAsync($"restart {topic}", $"has read the offsets 1 to 2.*chronik {reset}");
+
+        await import.Target.OutputAsync(reset);
+        await import.OutputAsync($"restart {topic}");
+
+        Assert.Equal(1, Assert.Single(await PositionsAsync(topic)).Offset);
+    }
+
+    [Fact]
+    public async Task Only_an_unfinished_copy_of_the_sources_present_topic_begins_again()
+    {
+        await import.Source.OutputAsync("topic create open gone -p 1");
+        foreach (string topic in (string[])["open", "gone"]) await import.CopyAsync(topic);
+        await import.OutputAsync("finish open --quiet-for 0s");
+        await import.RefusedAsync("restart open", "no unfinished copy");
+        await import.Source.OutputAsync("topic delete gone");
+        await import.RefusedAsync("restart gone", "the copy has the only records");
+        await import.Source.OutputAsync("topic create gone -p 1");
+        await import.RefusedAsync("restart gone", "its offsets name other records now");
+    }
+
+    private Task<IReadOnlyList<GroupPosition>> PositionsAsync(string topic) =>
+        UseAsync(import.Target, cluster => GroupPosition.ListAsync(cluster, [topic]));
+
+    private IConsumer<Ignore, string> Consumer(string group) => new ConsumerBuilder<Ignore, string>(new ConsumerConfig
+    {
+        BootstrapServers = import.Target.Broker.BootstrapServers,
+        GroupId = group,
+        EnableAutoCommit = false,
+        AutoOffsetReset = AutoOffsetReset.Error,
+    }).Build();
+}
