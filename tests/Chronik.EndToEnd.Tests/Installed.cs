@@ -15,6 +15,9 @@ internal static class Installed
         "-Xlog:disable", File.Exists(JavaClasses) ? $"-XX:SharedArchiveFile={JavaClasses}" : $"-XX:ArchiveClassesAtExit={JavaClasses}",
     ];
 
+    /// <summary>Kafka Streams and its RocksDB, in any folder of <see cref="KafkaHome"/>.</summary>
+    public static string[] StreamsJars => [.. JarsLike("kafka-streams-?.*"), .. JarsLike("rocksdbjni-*")];
+
     public const string Python = "/usr/bin/python3";
 
     private static readonly string JavaClasses = Path.Combine(AppContext.BaseDirectory, "kafka-tools.jsa");
@@ -39,6 +42,7 @@ internal static class Installed
         Client.KafkaJs => NoKafkaJs.Value,
         Client.KafkaPython => NoKafkaPython.Value,
         Client.Java => NoJava.Value,
+        Client.Streams => NoJava.Value ?? (JarsLike("kafka-streams-?.*").Length == 0 ? $"{KafkaHome} has no jar of Kafka Streams" : null),
         Client.Git => NoGit.Value,
         _ => throw new ArgumentOutOfRangeException(nameof(client)),
     };
@@ -59,6 +63,8 @@ internal static class Installed
             return $"{name} is not installed";
         }
     }
+
+    private static string[] JarsLike(string name) => Directory.GetFiles(KafkaHome!, $"{name}.jar", SearchOption.AllDirectories);
 }
 
 public enum Client
@@ -67,6 +73,7 @@ public enum Client
     KafkaJs,
     KafkaPython,
     Java,
+    Streams,
     Git,
 }
 

@@ -22,6 +22,13 @@ internal sealed class Background : IDisposable
 
     public async Task SucceedsAsync() => Assert.True(await _process.EndedAsync() == 0, Output);
 
+    /// <summary>Sends SIGTERM, and waits for the end.</summary>
+    public async Task StopAsync()
+    {
+        await _process.SignalAsync("TERM");
+        await _process.EndedAsync();
+    }
+
     public void Kill() => _process.Kill();
 
     public void Dispose()

@@ -6,10 +6,16 @@ namespace Chronik.EndToEnd.Tests.Import;
 /// <summary>Runs the import's commands from docs/migration.md. Only the addresses and the password's input differ from the page.</summary>
 internal sealed partial class MigrationGuide(string folder, Side kafka, Side chronik, ITestOutputHelper output)
 {
-    private readonly string[] _commands = ReadCommands();
+    public const string StreamsSection = "\n### Kafka Streams\n";
+
+    private static readonly string Page = File.ReadAllText(Path.Combine(Shell.Repository, "docs", "migration.md"));
+
+    private readonly string[] _commands = CommandsBetween("\n## Plan\n", "\n## When a topic stops\n");
     private readonly HashSet<string> _used = [];
 
-    public IEnumerable<string> Unused => _commands.Except(_used);
+    public IEnumerable<string> UnusedIn(string section) => CommandsBetween(section, "\n#").Except(_used);
+
+    public IEnumerable<string> UnusedOutside(string section) => _commands.Except(_used).Except(UnusedIn(section));
 
     /// <summary>Runs the page's command that has these words after "chronik".</summary>
     public Task<string> RunAsync(string words) => TypeAsync(Find(words));
@@ -33,10 +39,9 @@ internal sealed partial class MigrationGuide(string folder, Side kafka, Side chr
         return printed;
     }
 
-    private static string[] ReadCommands()
+    private static string[] CommandsBetween(string heading, string next)
     {
-        string page = File.ReadAllText(Path.Combine(Shell.Repository, "docs", "migration.md"));
-        string steps = page.Split("\n## Plan\n")[1].Split("\n## When a topic stops\n")[0];
+        string steps = Page.Split(heading)[1].Split(next)[0];
         StringSplitOptions lines = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
         return [.. Block().Matches(steps).SelectMany(block => block.Groups[1].Value.Split('\n', lines))];
     }
