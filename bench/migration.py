@@ -1,8 +1,9 @@
 """
 The rows of `run` for a migration from one Kafka node to one new Chronik node. `import` measures `chronik import run` beside MirrorMaker 2.
-`import-switch` measures the pause of a producer that moves.
+With --baseline, it takes turns with that importer instead. `import-switch` measures the pause of a producer that moves.
 """
 import contextlib
+import functools
 import json
 import math
 import os
@@ -15,7 +16,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 import mirror_maker
-from brokers import CACHE, OURS, Broker, chronik, kafka_nodes
+from brokers import BASELINE, CACHE, OURS, Broker, chronik, executable, in_turn, kafka_nodes
 from common import Goal, Table, checked_load, progress
 from delay import DelayingProxy
 from links import Client
@@ -27,6 +28,7 @@ ROWS = ["import", "import-switch"]
 ROUND_TRIP_MS = 20
 SWITCH_PARTITIONS = 10
 SWITCH_RECORDS_PER_SECOND = 100
+UNRELATED_GROUPS = 1500
 KAFKA_PORT, CONTROLLER_PORT, BEHIND_PROXY_PORT, PROXY_PORT = range(2, 6)  # Added to --port. Chronik has the first two.
 
 Offsets = dict[tuple[str, int], int]
@@ -69,16 +71,41 @@ def measure(options: Namespace, rows: list[str], home: str | None, work: str, ta
     if home is None:
         progress("rows about the import: need Kafka; left out")
         return
-    if "import" in rows and not mirror_maker.is_installed(home):
+    if "import" in rows and not options.baseline and not mirror_maker.is_installed(home):
         progress("import: needs MirrorMaker's jars, as in Kafka's download; left out")
     elif "import" in rows:
         for partitions in options.import_partitions.split(","):
             measure_copies(options, home, work, int(partitions), table)
     if "import-switch" in rows:
-        with running(new_source(options, home, work)) as source, running(new_target(options, work)) as target:
-            for turn in range(options.rounds):
-                pause = switch_seconds(options, home, source, target, f"switch{turn}")
-                report(table, "a producer's pause at the switch", "s", pause, ("<=", 5))
+        measure_switches(options, home, work, table)
+
+
+def measure_switches(options: Namespace, home: str, work: str, table: Table) -> None:
+    label = f"a producer's pause at the switch, with {UNRELATED_GROUPS:,} other groups, {ROUND_TRIP_MS} ms away"
+    proxy = DelayingProxy(options.port + PROXY_PORT, options.port + BEHIND_PROXY_PORT, ROUND_TRIP_MS / 1000)
+    with contextlib.closing(proxy), running(new_source(options, home, work)) as source, running(new_target(options, work)) as target:
+        add_unrelated_groups(source)
+        for turn in range(options.rounds):
+            report(table, label, "s", switch_seconds(options, home, source, target, f"switch{turn}"), ("<=", 3))
+
+
+def add_unrelated_groups(source: Broker) -> None:
+    """Each has an offset in another topic, from OffsetCommit 2."""
+    [topic], _ = create_topics(source, "other", 1, 1)
+    client = Client(*source.address)
+
+    def text(value: str) -> bytes:
+        return struct.pack(">h", len(value)) + value.encode()
+
+    def commit(group: str, _address: object) -> bool:
+        client.ask(10, 0, text(group))  # FindCoordinator creates the topic of the offsets.
+        offsets = struct.pack(">i", 1) + text(topic) + struct.pack(">iiq", 1, 0, 0) + text("")
+        answer = client.ask(8, 2, text(group) + struct.pack(">i", -1) + text("") + struct.pack(">q", -1) + offsets)
+        return bytes(answer[-2:]) == bytes(2)
+
+    with client.socket, client.input:
+        for number in range(UNRELATED_GROUPS):
+            source.wait(functools.partial(commit, f"reader-{number}"), PATIENCE_SECONDS)
 
 
 def report(table: Table, label: str, unit: str, value: float, goal: Goal = None) -> None:
@@ -91,8 +118,8 @@ def address(options: Namespace, port: int = 0) -> str:
     return f"127.0.0.1:{options.port + port}"
 
 
-def import_command(options: Namespace, action: str, topics: list[str], source_port: int = KAFKA_PORT) -> list[str]:
-    return [options.chronik, "import", action, *topics, "--from", address(options, source_port), "-b", address(options)]
+def import_command(options: Namespace, action: str, topics: list[str], source_port: int = PROXY_PORT, name: str = OURS) -> list[str]:
+    return [executable(options, name), "import", action, *topics, "--from", address(options, source_port), "-b", address(options)]
 
 
 def new_source(options: Namespace, home: str, work: str) -> Broker:
@@ -106,8 +133,8 @@ def new_source(options: Namespace, home: str, work: str) -> Broker:
     return node
 
 
-def new_target(options: Namespace, work: str) -> Broker:
-    node: Broker = chronik(options, os.path.join(work, "import-target"), options.port)
+def new_target(options: Namespace, work: str, name: str = OURS) -> Broker:
+    node: Broker = chronik(options, os.path.join(work, "import-target"), options.port, name)
     return node
 
 
@@ -163,17 +190,20 @@ def fill(source: Broker, gigabytes: float, partitions: int) -> Backlog:
 
 
 def measure_copies(options: Namespace, home: str, work: str, partitions: int, table: Table) -> None:
-    """Copies once with each tool and distance, whatever --rounds says, because that takes minutes already."""
+    """Beside MirrorMaker, it copies once with each tool and distance, whatever --rounds says, because that takes minutes already."""
     size = f"{options.import_gb:g} GB in {partitions} partitions"
     progress(f"import: writing {size}")
     proxy = DelayingProxy(options.port + PROXY_PORT, options.port + BEHIND_PROXY_PORT, ROUND_TRIP_MS / 1000)
     with contextlib.closing(proxy), running(new_source(options, home, work)) as source:
         backlog = fill(source, options.import_gb, partitions)
         for label, port in ((size, KAFKA_PORT), (f"{size}, {ROUND_TRIP_MS} ms away", PROXY_PORT)):
-            command = import_command(options, "run", backlog.topics, port)
-            with running(new_target(options, work)) as target, started("import", command) as importer:
-                ours = watch(importer, target, backlog, math.inf)
-                check_complete(importer, target, backlog)
+            if options.baseline:
+                for turn in range(options.rounds):
+                    for name in in_turn([OURS, BASELINE], turn):
+                        table.add(f"{label}: import", "MB/s", name, copy_once(options, work, backlog, port, name).mb_per_second)
+                continue
+
+            ours = copy_once(options, work, backlog, port, OURS)
             report_copy(table, f"{label}: import", ours, ("<=", 256))
 
             command = mirror_maker.command(home, work, address(options, port), address(options), options.mirror_set)
@@ -182,6 +212,14 @@ def measure_copies(options: Namespace, home: str, work: str, partitions: int, ta
             name = "MirrorMaker" if theirs.is_complete else f"MirrorMaker (stopped after {options.mirror_seconds:g} s)"
             report_copy(table, f"{label}: {name}", theirs)
             report(table, f"{label}: speed of the import, to MirrorMaker", "x", ours.mb_per_second / theirs.mb_per_second, (">=", 2))
+
+
+def copy_once(options: Namespace, work: str, backlog: Backlog, port: int, name: str) -> Copy:
+    command = import_command(options, "run", backlog.topics, port, name)
+    with running(new_target(options, work, name)) as target, started("import", command) as importer:
+        copy = watch(importer, target, backlog, math.inf)
+        check_complete(importer, target, backlog)
+    return copy
 
 
 def report_copy(table: Table, label: str, copy: Copy, memory_goal: Goal = None) -> None:
