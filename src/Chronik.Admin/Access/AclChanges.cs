@@ -7,11 +7,12 @@ namespace Chronik.Admin;
 /// <summary>Lists, creates and deletes ACLs.</summary>
 internal static class AclChanges
 {
-    private const short Version = 2;
     private const string Subject = "ACLs";
 
     // A broker changes at most 10,000 ACLs in one request.
     private const int ItemsPerRequest = 1000;
+
+    private static readonly RequestVersions Versions = new(1, 2);
 
     /// <summary>The rules that a filter selects, or all, sorted by principal and resource.</summary>
     /// <exception cref="ClientException">The broker refuses; with SecurityDisabled if its ACLs are off.</exception>
@@ -27,7 +28,7 @@ internal static class AclChanges
             HostFilter = filter.Host,
             Operation = (sbyte)filter.Operation,
             PermissionType = (sbyte)filter.Permission,
-        }, Version);
+        }, Versions);
         AccessRefusal.ThrowIfError(Subject, answer.ErrorCode, answer.ErrorMessage, AclOperation.Describe);
         return Sorted(answer.Resources.SelectMany(resource => resource.Acls.Select(acl => new AclRule(
             (AclResourceType)resource.ResourceType, resource.ResourceName, (AclPatternType)resource.PatternType, acl.Principal, acl.Host,
@@ -42,7 +43,7 @@ internal static class AclChanges
         {
             CreateAclsRequest request = new() { Creations = [.. chunk.Select(CreationOf)] };
             foreach (CreateAclsResponse.AclCreationResult result in
-                (await (await cluster.AnyBrokerAsync()).AskAsync(request, Version)).Results)
+                (await (await cluster.AnyBrokerAsync()).AskAsync(request, Versions)).Results)
                 AccessRefusal.ThrowIfError(Subject, result.ErrorCode, result.ErrorMessage, AclOperation.Alter);
         }
     }
@@ -54,8 +55,8 @@ internal static class AclChanges
         List<DeleteAclsResponse.DeleteAclsMatchingAcl> deleted = [];
         foreach (AclFilter[] chunk in filters.Chunk(ItemsPerRequest))
         {
-            DeleteAclsResponse answer =
-                await (await cluster.AnyBrokerAsync()).AskAsync(new DeleteAclsRequest { Filters = [.. chunk.Select(DeletionOf)] }, Version);
+            DeleteAclsRequest request = new() { Filters = [.. chunk.Select(DeletionOf)] };
+            DeleteAclsResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(request, Versions);
             foreach (DeleteAclsResponse.DeleteAclsFilterResult result in answer.FilterResults)
             {
                 AccessRefusal.ThrowIfError(Subject, result.ErrorCode, result.ErrorMessage, AclOperation.Alter);

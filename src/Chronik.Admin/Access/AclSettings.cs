@@ -19,7 +19,8 @@ internal sealed record AclSettings(string? SuperUsers, bool? AllowsUnprotected, 
     public const string UnprotectedKey = "allow.everyone.if.no.acl.found";
 
     private const string AuthorizerKey = "authorizer.class.name";
-    private const short Version = 3;
+
+    private static readonly RequestVersions Versions = new(1, 3);
 
     /// <summary>Asks one broker. Nothing is known if the client may not describe its settings.</summary>
     /// <exception cref="ClientException">No broker answers.</exception>
@@ -33,7 +34,7 @@ internal sealed record AclSettings(string? SuperUsers, bool? AllowsUnprotected, 
             ConfigurationKeys = [SuperUsersKey, UnprotectedKey, AuthorizerKey],
         };
         DescribeConfigsResponse answer =
-            await (await cluster.BrokerAsync(broker)).AskAsync(new DescribeConfigsRequest { Resources = [asked] }, Version);
+            await (await cluster.BrokerAsync(broker)).AskAsync(new DescribeConfigsRequest { Resources = [asked] }, Versions);
         return (Of(answer.Results[0]), KafkaError.None);
     });
 

@@ -15,15 +15,16 @@ internal static class TokenChanges
     /// <summary>In place of a duration: the broker's default, or, for an expiry, at once.</summary>
     public const long Default = -1;
 
-    private const short Version = 2;
     private const short VersionWithOwner = 3;
     private const string UserType = "User";
+
+    private static readonly RequestVersions Versions = new(1, 2);
 
     /// <summary>The tokens that the client may see.</summary>
     /// <exception cref="ClientException">The broker refuses.</exception>
     public static async Task<IReadOnlyList<TokenInfo>> ListAsync(KafkaCluster cluster)
     {
-        DescribeDelegationTokenResponse answer = await cluster.AskAnyAsync(new DescribeDelegationTokenRequest { Owners = null }, Version);
+        DescribeDelegationTokenResponse answer = await cluster.AskAnyAsync(new DescribeDelegationTokenRequest { Owners = null }, Versions);
         Require(answer.ErrorCode);
         return
         [
@@ -47,7 +48,7 @@ internal static class TokenChanges
 
         foreach (string user in renewers) request.Renewers.Add(new() { PrincipalType = UserType, PrincipalName = AclSets.NameOf(user) });
         CreateDelegationTokenResponse answer =
-            await (await cluster.AnyBrokerAsync()).AskAsync(request, owner is null ? Version : VersionWithOwner);
+            await (await cluster.AnyBrokerAsync()).AskAsync(request, owner is null ? Versions : VersionWithOwner);
         Require(answer.ErrorCode);
         return new TokenInfo(
             answer.TokenId, $"{answer.PrincipalType}:{answer.PrincipalName}", [.. renewers.Select(AclSets.PrincipalOf)],
@@ -59,7 +60,7 @@ internal static class TokenChanges
     public static async Task<long> RenewAsync(KafkaCluster cluster, byte[] hmac, long periodMs)
     {
         RenewDelegationTokenRequest request = new() { Hmac = hmac, RenewPeriodMs = periodMs };
-        RenewDelegationTokenResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(request, Version);
+        RenewDelegationTokenResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(request, Versions);
         Require(answer.ErrorCode);
         return answer.ExpiryTimestampMs;
     }
@@ -69,7 +70,7 @@ internal static class TokenChanges
     public static async Task<long> ExpireAsync(KafkaCluster cluster, byte[] hmac, long periodMs)
     {
         ExpireDelegationTokenRequest request = new() { Hmac = hmac, ExpiryTimePeriodMs = periodMs };
-        ExpireDelegationTokenResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(request, Version);
+        ExpireDelegationTokenResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(request, Versions);
         Require(answer.ErrorCode);
         return answer.ExpiryTimestampMs;
     }

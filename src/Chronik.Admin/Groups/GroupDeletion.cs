@@ -7,7 +7,7 @@ namespace Chronik.Admin;
 /// <summary>Deletes a group with its offsets.</summary>
 internal static class GroupDeletion
 {
-    private const short Version = 1;
+    private static readonly RequestVersions Versions = new(0, 1);
 
     /// <exception cref="ClientException">The group has members, or does not exist.</exception>
     public static Task DeleteAsync(KafkaCluster cluster, string group)
@@ -18,7 +18,7 @@ internal static class GroupDeletion
             ClientConnection coordinator = await cluster.CoordinatorAsync(group);
             bool isAgain = isAsked;
             isAsked = true;
-            DeleteGroupsResponse answer = await coordinator.AskAsync(new DeleteGroupsRequest { GroupsNames = [group] }, Version);
+            DeleteGroupsResponse answer = await coordinator.AskAsync(new DeleteGroupsRequest { GroupsNames = [group] }, Versions);
             KafkaError error = (KafkaError)answer.Results[0].ErrorCode;
 
             // An earlier request has deleted the group, but its answer was lost.

@@ -32,13 +32,14 @@ internal sealed record LagRow(string Topic, int Partition, long? Committed, long
 /// <summary>Collects the members, committed offsets and lag of a group of any kind.</summary>
 internal static class GroupDescription
 {
-    private const short DescribeVersion = 4;
     private const short DescribeConsumersVersion = 0;
     private const short DescribeShareVersion = 1;
     private const short DescribeStreamsVersion = 0;
-    private const short FetchVersion = 5;
-    private const short ShareOffsetsVersion = 1;
     private const string Dead = "Dead";
+
+    public static readonly RequestVersions DescribeVersions = new(0, 4);
+    public static readonly RequestVersions FetchVersions = new(2, 5); // Version 2 is the first that can ask for all topics.
+    private static readonly RequestVersions ShareOffsetsVersions = new(0, 1); // Version 0 does not report the lag.
 
     /// <summary>Asks the group's coordinator, and the leaders for the ends of their partitions.</summary>
     /// <exception cref="ClientException">The group does not exist.</exception>
@@ -81,13 +82,10 @@ internal static class GroupDescription
     public static async Task<GroupRoster?> RosterAsync(KafkaCluster cluster, string group)
     {
         DescribeGroupsResponse classic = await cluster.AskCoordinatorAsync(
-            group, new DescribeGroupsRequest { Groups = [group] }, DescribeVersion, answer => answer.Groups[0].ErrorCode);
+            group, new DescribeGroupsRequest { Groups = [group] }, DescribeVersions, answer => answer.Groups[0].ErrorCode);
         if (classic.Groups[0].GroupState != Dead) return GroupRoster.Of(classic.Groups[0]);
 
-        // DescribeGroups also reports a group of a newer kind as dead, so each kind is tried with its own request. The served versions
-        // are checked first, because a broker closes the connection at a request that it does not know.
-        ApiVersionsResponse served =
-            await cluster.AskCoordinatorAsync(group, new ApiVersionsRequest(), version: 0, answer => answer.ErrorCode);
+        // DescribeGroups also reports a group of a newer kind as dead, so each kind is tried with its own request.
         ConsumerGroupDescribeResponse? consumers = await DescribeIfOfKindAsync(
             new ConsumerGroupDescribeRequest { GroupIds = [group] }, DescribeConsumersVersion, answer => answer.Groups[0].ErrorCode);
         if (consumers is not null) return GroupRoster.Of(consumers.Groups[0]);
@@ -104,13 +102,15 @@ internal static class GroupDescription
             IRequestMessage<TResponse> request, short version, Func<TResponse, short> errorOf)
             where TResponse : class, IResponseMessage
         {
-            if (!Serves(served, request.ApiKey, version)) return null;
-            TResponse answer = await cluster.AskCoordinatorAsync(
-                group, request, version, one => IsOtherKind(errorOf(one)) ? (short)0 : errorOf(one));
-            return IsOtherKind(errorOf(answer)) ? null : answer;
+            try
+            {
+                return await cluster.AskCoordinatorAsync(group, request, version, errorOf);
+            }
+            catch (ClientException e) when (e.Error is KafkaError.GroupIdNotFound or KafkaError.UnsupportedVersion)
+            {
+                return null;
+            }
         }
-
-        static bool IsOtherKind(short error) => (KafkaError)error is KafkaError.GroupIdNotFound or KafkaError.UnsupportedVersion;
     }
 
     /// <param name="roster">Null for a group that does not exist yet.</param>
@@ -119,17 +119,11 @@ internal static class GroupDescription
         if (roster?.Kind != GroupRoster.Share)
         {
             return GroupProgress.Of(await cluster.AskCoordinatorAsync(
-                group, new OffsetFetchRequest { GroupId = group, Topics = null }, FetchVersion, answer => answer.ErrorCode));
+                group, new OffsetFetchRequest { GroupId = group, Topics = null }, FetchVersions, answer => answer.ErrorCode));
         }
 
-        // Version 0 of DescribeShareGroupOffsets does not report the lag, so it is only the fallback.
-        ApiVersionsResponse served =
-            await cluster.AskCoordinatorAsync(group, new ApiVersionsRequest(), version: 0, answer => answer.ErrorCode);
-        short version = Serves(served, ApiKey.DescribeShareGroupOffsets, ShareOffsetsVersion) ? ShareOffsetsVersion : (short)0;
         DescribeShareGroupOffsetsRequest request = new() { Groups = [new() { GroupId = group, Topics = null }] };
-        return GroupProgress.Of(await cluster.AskCoordinatorAsync(group, request, version, answer => answer.Groups[0].ErrorCode));
+        return GroupProgress.Of(
+            await cluster.AskCoordinatorAsync(group, request, ShareOffsetsVersions, answer => answer.Groups[0].ErrorCode));
     }
-
-    public static bool Serves(ApiVersionsResponse served, ApiKey key, short version) =>
-        served.ApiKeys.Exists(api => api.ApiKey == (short)key && api.MinVersion <= version && version <= api.MaxVersion);
 }

@@ -16,8 +16,9 @@ internal sealed record ResetRow(string Topic, int Partition, long? From, long To
 /// <summary>A change of a group's offsets. Planning it changes nothing.</summary>
 internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<ResetRow> Rows)
 {
-    private const short CommitVersion = 7;
     private const short AlterSharesVersion = 0;
+
+    private static readonly RequestVersions CommitVersions = new(2, 7);
 
     /// <summary>The texts that are committed with the offsets.</summary>
     public Dictionary<TopicPartition, string> Metadata { private get; init; } = [];
@@ -68,7 +69,7 @@ internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<Res
                 })],
             })],
         };
-        return cluster.AskCoordinatorAsync(Group, request, CommitVersion, answer =>
+        return cluster.AskCoordinatorAsync(Group, request, CommitVersions, answer =>
             answer.Topics.SelectMany(topic => topic.Partitions).Select(partition => partition.ErrorCode).FirstOrDefault(code => code != 0));
     }
 

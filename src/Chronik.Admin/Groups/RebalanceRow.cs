@@ -1,5 +1,4 @@
 using Chronik.Client;
-using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.Admin;
@@ -30,13 +29,17 @@ internal sealed record RebalanceRow(
     /// <summary>Adds the last rebalances. Kafka and older versions of Chronik tell none.</summary>
     public static async Task<GroupDetails> AddToAsync(KafkaCluster cluster, GroupDetails group)
     {
-        ApiVersionsResponse served =
-            await cluster.AskCoordinatorAsync(group.Group, new ApiVersionsRequest(), version: 0, answer => answer.ErrorCode);
-        if (!GroupDescription.Serves(served, ApiKey.DescribeGroups, DescribeVersion)) return group;
         DescribeGroupsRequest request = new() { Groups = [group.Group], IncludeRebalances = true };
-        DescribeGroupsResponse described =
-            await cluster.AskCoordinatorAsync(group.Group, request, DescribeVersion, answer => answer.Groups[0].ErrorCode);
-        return group with { Rebalances = Of(described.Groups[0]) };
+        try
+        {
+            DescribeGroupsResponse described =
+                await cluster.AskCoordinatorAsync(group.Group, request, DescribeVersion, answer => answer.Groups[0].ErrorCode);
+            return group with { Rebalances = Of(described.Groups[0]) };
+        }
+        catch (MissingApiException)
+        {
+            return group;
+        }
     }
 
     public string StormInWords() =>

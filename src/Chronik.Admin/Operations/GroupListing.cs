@@ -18,11 +18,11 @@ internal sealed record GroupEntry(string Group, string State, int Coordinator, b
 /// <summary>Lists all groups, and counts their lag with a few requests for each broker.</summary>
 internal static class GroupListing
 {
-    private const short ListVersion = 4;
     private const short FetchVersion = 8; // The first one for several groups.
-    private const short SingleFetchVersion = 5;
     private const short ShareOffsetsVersion = 1; // The first one with the lag.
     private const int GroupsPerRequest = 500;
+
+    private static readonly RequestVersions ListVersions = new(0, 4);
 
     /// <summary>Lists the groups of all brokers. Each broker knows only the groups that it coordinates.</summary>
     public static async Task<IReadOnlyList<GroupEntry>> ListAsync(KafkaCluster cluster)
@@ -32,7 +32,9 @@ internal static class GroupListing
         {
             groups.AddRange(await cluster.RetryAsync($"broker {broker}", async () =>
             {
-                ListGroupsResponse answer = await (await cluster.BrokerAsync(broker)).AskAsync(new ListGroupsRequest(), ListVersion);
+                ClientConnection coordinator = await cluster.BrokerAsync(broker);
+                ListGroupsResponse answer = await coordinator.AskAsync(new ListGroupsRequest(), ListVersions);
+                await AddMissingStatesAsync(coordinator, answer.Groups);
                 return (answer.Groups.Select(one => EntryOf(one, broker)), (KafkaError)answer.ErrorCode);
             }));
         }
@@ -99,6 +101,18 @@ internal static class GroupListing
         return progress;
     }
 
+    /// <summary>Before version 4, the list has no states. A group whose state stays unknown counts as one with members.</summary>
+    private static async Task AddMissingStatesAsync(ClientConnection coordinator, IEnumerable<ListGroupsResponse.ListedGroup> groups)
+    {
+        foreach (ListGroupsResponse.ListedGroup[] chunk in groups.Where(one => one.GroupState.Length == 0).Chunk(GroupsPerRequest))
+        {
+            DescribeGroupsRequest request = new() { Groups = [.. chunk.Select(one => one.GroupId)] };
+            ILookup<string, string> states = (await coordinator.AskAsync(request, GroupDescription.DescribeVersions)).Groups
+                .Where(one => one.ErrorCode == 0).ToLookup(one => one.GroupId, one => one.GroupState);
+            foreach (ListGroupsResponse.ListedGroup group in chunk) group.GroupState = states[group.GroupId].FirstOrDefault("");
+        }
+    }
+
     private static GroupEntry EntryOf(ListGroupsResponse.ListedGroup group, int broker) =>
         new(group.GroupId, group.GroupState, broker, group.ProtocolType == GroupRoster.Share) { IsSimple = group.ProtocolType.Length == 0 };
 
@@ -143,7 +157,7 @@ internal static class GroupListing
         async Task<FetchedGroup> FetchOneAsync(string group)
         {
             OffsetFetchRequest ofOne = new() { GroupId = group, Topics = null };
-            OffsetFetchResponse one = await coordinator.AskAsync(ofOne, SingleFetchVersion);
+            OffsetFetchResponse one = await coordinator.AskAsync(ofOne, GroupDescription.FetchVersions);
             return new FetchedGroup(group, (KafkaError)one.ErrorCode, GroupProgress.Of(one));
         }
     }
@@ -166,7 +180,7 @@ internal static class GroupListing
     private static Task<TResponse?> TryAsync<TResponse>(KafkaCluster cluster, int broker, IRequestMessage<TResponse> request, short version)
         where TResponse : class, IResponseMessage => TryAsync(cluster, broker, connection => connection.AskAsync(request, version));
 
-    /// <summary>Null if the broker is down, or closes the connection because it is too old. The list is useful without the lag.</summary>
+    /// <summary>Null if the broker is down, or too old. The list is useful without the lag.</summary>
     private static async Task<T?> TryAsync<T>(KafkaCluster cluster, int broker, Func<ClientConnection, Task<T>> ask)
         where T : class
     {
@@ -177,6 +191,10 @@ internal static class GroupListing
         catch (ConnectionLostException lost)
         {
             cluster.DropConnection(lost);
+            return null;
+        }
+        catch (MissingApiException)
+        {
             return null;
         }
     }

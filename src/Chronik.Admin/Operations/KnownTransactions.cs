@@ -15,12 +15,12 @@ internal sealed record TransactionDetails(
 internal static class KnownTransactions
 {
     private const short Version = 0;
-    private const short CoordinatorVersion = 2;
     private const short InitVersion = 4;
     private const sbyte TransactionKey = 1;
     private const int IdsPerRequest = 1000;
     private const string Ongoing = "Ongoing";
 
+    private static readonly RequestVersions CoordinatorVersions = new(1, 2); // Version 1 is the first for transactions.
     private static readonly string[] OpenStates = [Ongoing, "PrepareCommit", "PrepareAbort", "PrepareEpochFence"];
 
     /// <summary>Asks all brokers. The oldest transaction comes first.</summary>
@@ -104,7 +104,7 @@ internal static class KnownTransactions
         int coordinator = await cluster.RetryAsync(id, async () =>
         {
             FindCoordinatorRequest request = new() { Key = id, KeyType = TransactionKey };
-            FindCoordinatorResponse found = await (await cluster.AnyBrokerAsync()).AskAsync(request, CoordinatorVersion);
+            FindCoordinatorResponse found = await (await cluster.AnyBrokerAsync()).AskAsync(request, CoordinatorVersions);
             return (found.NodeId, (KafkaError)found.ErrorCode);
         });
         await cluster.BrokerIdsAsync(); // Learns the coordinator's address.

@@ -7,7 +7,7 @@ namespace Chronik.Admin;
 /// <summary>Gives partitions their preferred leader: the first of their replicas.</summary>
 internal static class LeaderElections
 {
-    private const short Version = 2;
+    private static readonly RequestVersions Versions = new(1, 2);
 
     /// <param name="topic">Null for all partitions of all topics.</param>
     /// <returns>The partitions with a new leader, and why others have not got theirs.</returns>
@@ -18,7 +18,7 @@ internal static class LeaderElections
         {
             TopicPartitions = topic is null ? null : [new() { Topic = topic, Partitions = [.. partitions] }],
             TimeoutMs = cluster.TimeoutMs / 2, // The answer about slow elections must arrive before the client gives up.
-        }, Version);
+        }, Versions);
         Refusal.ThrowIfError("elections", answer.ErrorCode);
         List<TopicPartition> elected = [];
         List<string> refusals = [];

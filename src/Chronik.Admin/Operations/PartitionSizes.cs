@@ -7,7 +7,7 @@ namespace Chronik.Admin;
 /// <summary>Asks a broker how many bytes its replicas have.</summary>
 internal static class PartitionSizes
 {
-    private const short Version = 2;
+    private static readonly RequestVersions Versions = new(1, 2);
 
     /// <summary>Leaves out the partitions that the broker does not have, and all if the client may not describe the cluster.</summary>
     public static async Task<Dictionary<TopicPartition, long>> ReadAsync(ClientConnection broker, IEnumerable<TopicPartition> partitions)
@@ -16,7 +16,7 @@ internal static class PartitionSizes
         foreach (IGrouping<string, int> topic in partitions.GroupBy(one => one.Topic, one => one.Partition))
             request.Topics.Add(new() { Topic = topic.Key, Partitions = [.. topic] });
         Dictionary<TopicPartition, long> sizes = [];
-        DescribeLogDirsResponse answer = await broker.AskAsync(request, Version);
+        DescribeLogDirsResponse answer = await broker.AskAsync(request, Versions);
         foreach (DescribeLogDirsResponse.DescribeLogDirsTopic topic in answer.Results.SelectMany(folder => folder.Topics))
         {
             foreach (DescribeLogDirsResponse.DescribeLogDirsPartition one in topic.Partitions)

@@ -14,9 +14,10 @@ namespace Chronik.Admin;
 /// <param name="Warning">Null unless the caller may not see some of the settings.</param>
 internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string> Targets, string? Warning)
 {
-    private const short DescribeVersion = 3;
     private const short ListVersion = 1;
     private const int ResourcesAtOnce = 500;
+
+    private static readonly RequestVersions DescribeVersions = new(1, 3);
 
     /// <param name="sources">The topics and groups to look at.</param>
     /// <param name="created">Topics to be created. For those that do not exist yet, all links to them are read, too.</param>
@@ -31,7 +32,7 @@ internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string>
         foreach (ConfigResource[] chunk in candidates.Chunk(ResourcesAtOnce))
         {
             DescribeConfigsRequest request = new() { Resources = [.. chunk.Select(QuestionOf)] };
-            foreach (DescribeConfigsResponse.DescribeConfigsResult result in (await cluster.AskAnyAsync(request, DescribeVersion)).Results)
+            foreach (DescribeConfigsResponse.DescribeConfigsResult result in (await cluster.AskAnyAsync(request, DescribeVersions)).Results)
             {
                 isHidden |= (KafkaError)result.ErrorCode is KafkaError.TopicAuthorizationFailed or KafkaError.GroupAuthorizationFailed;
                 ConfigResource source = new((ConfigResourceKind)result.ResourceType, result.ResourceName);

@@ -13,7 +13,7 @@ internal sealed class LetterMarks(Guid topicId)
     /// <summary>Groups with this prefix hold marks. They have no consumers, so their lag is no fault.</summary>
     public const string GroupPrefix = "chronik.letters.";
 
-    private const short FetchVersion = 5;
+    private static readonly RequestVersions FetchVersions = new(2, 5);
 
     private readonly Dictionary<int, PartitionMarks> _partitions = [];
 
@@ -44,7 +44,7 @@ internal sealed class LetterMarks(Guid topicId)
             new() { GroupId = group, Topics = [new() { Name = topic, PartitionIndexes = [.. described.ChoosePartitions(named: null)] }] };
         try
         {
-            OffsetFetchResponse answer = await cluster.AskCoordinatorAsync(group, request, FetchVersion, one => one.ErrorCode);
+            OffsetFetchResponse answer = await cluster.AskCoordinatorAsync(group, request, FetchVersions, one => one.ErrorCode);
             foreach (OffsetFetchResponse.OffsetFetchResponsePartition one in answer.Topics.SelectMany(all => all.Partitions))
             {
                 Refusal.ThrowIfError(group, one.ErrorCode);

@@ -13,9 +13,10 @@ namespace Chronik.Admin;
 /// </summary>
 internal sealed class Producer
 {
-    private const short ConfigsVersion = 2;
     private const sbyte TopicResourceType = 2;
     private const int RequestBytes = 100 << 20; // Kafka's default for socket.request.max.bytes.
+
+    private static readonly RequestVersions ConfigsVersions = new(1, 2);
 
     private readonly KafkaCluster _cluster;
     private readonly IdempotentProducer _producer;
@@ -105,7 +106,7 @@ internal sealed class Producer
         DescribeConfigsResponse configs = await cluster.AskAnyAsync(new DescribeConfigsRequest
         {
             Resources = [new() { ResourceType = TopicResourceType, ResourceName = topic, ConfigurationKeys = ["max.message.bytes"] }],
-        }, ConfigsVersion);
+        }, ConfigsVersions);
         string? limit = configs.Results.SelectMany(result => result.Configs).FirstOrDefault()?.Value;
         return int.TryParse(limit, NumberStyles.None, CultureInfo.InvariantCulture, out int bytes) ? bytes : null;
     }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Globalization;
+using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 
@@ -16,11 +17,13 @@ internal sealed class ClientConnection(
     : IDisposable
 {
     private const int LargestAnswer = 1 << 29;
+    private const ApiKey FirstOwnApi = ApiKey.ReadKey; // Brokers do not advertise Chronik's own APIs.
 
     private static readonly TimeSpan LongPause = TimeSpan.FromSeconds(5);
 
     private readonly TaskCompletionSource<string> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly byte[] _length = new byte[sizeof(int)];
+    private readonly Lock _greetingLock = new();
     private byte[] _frame = [];
     private Turn? _lastTurn;
     private long _lastUse = Stopwatch.GetTimestamp();
@@ -29,7 +32,7 @@ internal sealed class ClientConnection(
     private bool _hasWritten;
     private Deadline _pauseEnd;
     private bool _hasWarned;
-    private ApiVersionsResponse? _versions;
+    private volatile Task<ApiVersionsResponse>? _greeting;
 
     public string Address => address;
 
@@ -65,49 +68,38 @@ internal sealed class ClientConnection(
     private TimeSpan IdleFor => IsAwaited ? TimeSpan.Zero : Stopwatch.GetElapsedTime(_lastUse);
 
     /// <summary>Learns which requests the broker knows. That also proves that a broker is at this address, and that it answers.</summary>
-    public async ValueTask<ApiVersionsResponse> GreetAsync(TimeSpan? patience = null) =>
-        _versions ??= await AskAsync(new ApiVersionsRequest(), version: 0, patience);
+    public Task<ApiVersionsResponse> GreetAsync(TimeSpan? patience = null)
+    {
+        if (_greeting is { } begun) return begun;
+        lock (_greetingLock) return _greeting ??= AskForVersionsAsync(patience);
+    }
 
-    /// <summary>Whether the broker serves a version of an API. A broker closes the connection at a request that it does not know.</summary>
-    public async ValueTask<bool> ServesAsync(ApiKey api, short version) =>
-        (await GreetAsync()).ApiKeys.Exists(one => one.ApiKey == (short)api && one.MinVersion <= version && version <= one.MaxVersion);
+    /// <summary>Whether the broker serves one of these versions of an API of Kafka.</summary>
+    public async ValueTask<bool> ServesAsync(ApiKey api, RequestVersions version) =>
+        version.HighestOf(Find(await GreetAsync(), api)) is not null;
+
+    /// <summary>The version that a request to an API of Kafka gets. A broker closes the connection at one that it does not know.</summary>
+    /// <exception cref="MissingApiException">The broker serves none of these versions.</exception>
+    public async ValueTask<short> ChooseAsync(ApiKey api, RequestVersions version)
+    {
+        ApiVersionsResponse.ApiVersion? served = Find(await GreetAsync(), api);
+        return version.HighestOf(served) ?? throw new MissingApiException(Address, api, version, served);
+    }
 
     /// <summary>Sends a request, and returns the answer. Without sharing, its bytes are valid until the next request.</summary>
+    /// <param name="version">The versions that the caller can use. The highest one that the broker serves is sent.</param>
     /// <param name="patience">The time limit, from the answer to the previous request; null for the connection's timeout.</param>
     /// <exception cref="ConnectionLostException">The broker does not answer.</exception>
     /// <exception cref="ClientException">The answer is not that of a Kafka broker.</exception>
-    public async Task<TResponse> AskAsync<TResponse>(IRequestMessage<TResponse> request, short version, TimeSpan? patience = null)
+    /// <exception cref="MissingApiException">The broker serves none of the versions.</exception>
+    public Task<TResponse> AskAsync<TResponse>(IRequestMessage<TResponse> request, RequestVersions version, TimeSpan? patience = null)
         where TResponse : IResponseMessage
     {
-        TimeSpan answerTimeout = patience ?? timeout;
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Turn turn = new();
-        Turn? earlier = Interlocked.Exchange(ref _lastTurn, turn);
-        Task sending = SendAsync(request, version, earlier, turn, limit.Token);
-        try
-        {
-            if (earlier is not null) await earlier.Answered.Task;
-            limit.CancelAfter(_pauseEnd.Left + answerTimeout);
-            await sending;
-            return (TResponse)await ReceiveAnswerAsync(request.ApiKey, version, limit.Token);
-        }
-        catch (Exception e)
-        {
-            bool isTimeout = e is OperationCanceledException && !stop.IsCancellationRequested;
-            string? loss = _whyClosed ?? (isTimeout ? TimeoutText(answerTimeout) : LossText(e));
-            WasSilent |= isTimeout && !IsClosed;
-            GiveUp(loss ?? e.Message); // The next answer could no longer be told from this one.
-            stop.ThrowIfCancellationRequested();
-            if (loss is not null) throw new ConnectionLostException(this, loss);
-            if (e is not ProtocolException) throw;
-            throw new ClientException($"{Address} does not answer as a Kafka broker ({e.Message}). Is this the port for Kafka clients?");
-        }
-        finally
-        {
-            _lastUse = Stopwatch.GetTimestamp();
-            turn.Sent.TrySetResult();
-            turn.Answered.SetResult();
-        }
+        bool isNegotiated = request.ApiKey < FirstOwnApi;
+
+        // The request takes its turn at once, behind the greeting, so that requests which wait for the greeting keep their order.
+        if (isNegotiated) _ = GreetAsync(patience);
+        return ExchangeAsync(request, new Turn { Versions = isNegotiated ? version : null, Version = version.Newest }, patience);
     }
 
     /// <summary>Closes the connection, unless it is shared.</summary>
@@ -127,6 +119,55 @@ internal sealed class ClientConnection(
         Close(ClosedByClient, IsAwaited);
     }
 
+    private static ApiVersionsResponse.ApiVersion? Find(ApiVersionsResponse served, ApiKey api)
+    {
+        foreach (ApiVersionsResponse.ApiVersion one in served.ApiKeys)
+            if (one.ApiKey == (short)api) return one;
+        return null;
+    }
+
+    private async Task<ApiVersionsResponse> AskForVersionsAsync(TimeSpan? patience)
+    {
+        ApiVersionsResponse answer = await ExchangeAsync(new ApiVersionsRequest(), new Turn { Version = 0 }, patience);
+        if (answer.ErrorCode == 0) return answer;
+        string reason = $"{Address} does not tell which requests it knows ({(KafkaError)answer.ErrorCode})";
+        GiveUp(reason);
+        throw new ConnectionLostException(this, reason);
+    }
+
+    private async Task<TResponse> ExchangeAsync<TResponse>(IRequestMessage<TResponse> request, Turn turn, TimeSpan? patience)
+        where TResponse : IResponseMessage
+    {
+        TimeSpan answerTimeout = patience ?? timeout;
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Turn? earlier = Interlocked.Exchange(ref _lastTurn, turn);
+        Task sending = SendAsync(request, earlier, turn, limit.Token);
+        try
+        {
+            if (earlier is not null) await earlier.Answered.Task;
+            limit.CancelAfter(_pauseEnd.Left + answerTimeout);
+            await sending;
+            return (TResponse)await ReceiveAnswerAsync(request.ApiKey, turn.Version, limit.Token);
+        }
+        catch (Exception e) when (e is not (ClientException or ConnectionLostException)) // Those come from choosing the version.
+        {
+            bool isTimeout = e is OperationCanceledException && !stop.IsCancellationRequested;
+            string? loss = _whyClosed ?? (isTimeout ? TimeoutText(answerTimeout) : LossText(e));
+            WasSilent |= isTimeout && !IsClosed;
+            GiveUp(loss ?? e.Message); // The next answer could no longer be told from this one.
+            stop.ThrowIfCancellationRequested();
+            if (loss is not null) throw new ConnectionLostException(this, loss);
+            if (e is not ProtocolException) throw;
+            throw new ClientException($"{Address} does not answer as a Kafka broker ({e.Message}). Is this the port for Kafka clients?");
+        }
+        finally
+        {
+            _lastUse = Stopwatch.GetTimestamp();
+            turn.Sent.TrySetResult();
+            turn.Answered.SetResult();
+        }
+    }
+
     private void Close(string reason, bool mayHaveUnsent)
     {
         if (Interlocked.CompareExchange(ref _whyClosed, reason, null) is not null) return;
@@ -136,8 +177,9 @@ internal sealed class ClientConnection(
         _closed.SetResult(reason);
     }
 
-    private async Task SendAsync(IRequestMessage request, short version, Turn? earlier, Turn turn, CancellationToken limit)
+    private async Task SendAsync(IRequestMessage request, Turn? earlier, Turn turn, CancellationToken limit)
     {
+        if (turn.Versions is { } usable) turn.Version = await ChooseAsync(request.ApiKey, usable);
         if (earlier is not null) await earlier.Sent.Task;
         if (!_pauseEnd.HasPassed) await Task.Delay(_pauseEnd.Left, limit); // The broker reads nothing during its pause.
         bool logsIn = Login is { IsDue: true };
@@ -149,7 +191,7 @@ internal sealed class ClientConnection(
 
         // The writer is not a field, because disposing the connection during a request would then free a buffer that is in use.
         using KafkaWriter writer = new();
-        RequestFrame.Write(writer, request, version, correlationId: 0, clientId);
+        RequestFrame.Write(writer, request, turn.Version, correlationId: 0, clientId);
         foreach (ResponseChunk chunk in writer.Chunks)
             await requests.WriteAsync(chunk.Records is { } records ? ((MemoryRecords)records).Memory : chunk.Bytes, limit);
         turn.Sent.TrySetResult();
@@ -214,6 +256,11 @@ internal sealed class ClientConnection(
     /// <summary>A request's place in the line. The next request waits for both steps, also if they fail.</summary>
     private sealed class Turn
     {
+        /// <summary>Those from which <see cref="Version"/> is chosen; null if it is fixed.</summary>
+        public RequestVersions? Versions { get; init; }
+
+        public short Version { get; set; }
+
         public TaskCompletionSource Sent { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public TaskCompletionSource Answered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -8,8 +8,9 @@ namespace Chronik.Client;
 internal sealed record ClusterLevel(string Feature, int Level, int Newest)
 {
     private const string KafkaFeature = "metadata.version";
-    private const short FeaturesVersion = 3;
     private const short UpdateVersion = 1;
+
+    private static readonly RequestVersions FeaturesVersions = new(0, 3); // Before version 3, a broker seems to have no features.
 
     public static async Task<bool> IsChronikAsync(ClientConnection broker) =>
         (await FeaturesAsync(broker)).SupportedFeatures.Exists(one => one.Name == FeatureLevel.Name);
@@ -58,5 +59,5 @@ internal sealed record ClusterLevel(string Feature, int Level, int Newest)
 
     // Kafka refuses the request without a name and a version.
     private static Task<ApiVersionsResponse> FeaturesAsync(ClientConnection broker) =>
-        broker.AskAsync(new ApiVersionsRequest { ClientSoftwareName = "chronik", ClientSoftwareVersion = "1" }, FeaturesVersion);
+        broker.AskAsync(new ApiVersionsRequest { ClientSoftwareName = "chronik", ClientSoftwareVersion = "1" }, FeaturesVersions);
 }

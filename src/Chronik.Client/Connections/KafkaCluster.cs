@@ -12,11 +12,12 @@ namespace Chronik.Client;
 /// <param name="timeout">How long to wait for an answer, and how long to retry.</param>
 internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, CancellationToken stop) : IDisposable
 {
-    // The oldest versions that suffice, so that brokers from Kafka 2.7 on understand them.
-    public const short MetadataVersion = 7;
-    private const short CoordinatorVersion = 2;
-
     public const short MetadataVersionWithIds = 10;
+
+    /// <summary>Before version 4, asking for a topic may create it. Before version 7, each leader epoch is -1.</summary>
+    public static readonly RequestVersions MetadataVersions = new(4, 7);
+
+    private static readonly RequestVersions CoordinatorVersions = new(0, 2);
 
     /// <summary>How long one broker may name no leader before another is asked. Most elections are shorter.</summary>
     public static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(1);
@@ -78,7 +79,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     }
 
     /// <summary>Sends a request to any broker, and retries it. Only for requests that change nothing.</summary>
-    public Task<TResponse> AskAnyAsync<TResponse>(IRequestMessage<TResponse> request, short version)
+    public Task<TResponse> AskAnyAsync<TResponse>(IRequestMessage<TResponse> request, RequestVersions version)
         where TResponse : IResponseMessage =>
         RetryAsync(subject: string.Empty, async () => (await (await AnyBrokerAsync()).AskAsync(request, version), KafkaError.None));
 
@@ -102,12 +103,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
             Topics = topics?.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name }).ToList(),
             AllowAutoTopicCreation = create,
         };
-        MetadataResponse answer = await RetryAsync(subject: string.Empty, async () =>
-        {
-            ClientConnection broker = await AnyBrokerAsync();
-            bool hasIds = withIds && await broker.ServesAsync(ApiKey.Metadata, MetadataVersionWithIds);
-            return (await broker.AskAsync(request, hasIds ? MetadataVersionWithIds : MetadataVersion), KafkaError.None);
-        });
+        MetadataResponse answer = await AskAnyAsync(request, MetadataVersions with { Preferred = withIds ? MetadataVersionWithIds : null });
         foreach (MetadataResponse.MetadataResponseBroker broker in answer.Brokers)
             _addresses[broker.NodeId] = dialer.AddressOf(broker.NodeId, broker.Host, broker.Port);
         return answer;
@@ -136,7 +132,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     public Task<string> FindCoordinatorAsync(string group) => RetryAsync(group, async () =>
     {
         FindCoordinatorResponse found =
-            await (await AnyBrokerAsync()).AskAsync(new FindCoordinatorRequest { Key = group }, CoordinatorVersion);
+            await (await AnyBrokerAsync()).AskAsync(new FindCoordinatorRequest { Key = group }, CoordinatorVersions);
         return (found.ErrorCode == 0 ? dialer.AddressOf(found.NodeId, found.Host, found.Port) : "", (KafkaError)found.ErrorCode);
     });
 
@@ -146,7 +142,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     /// <summary>Sends a request to a group's coordinator, and retries it.</summary>
     /// <param name="errorOf">Finds the error in an answer.</param>
     public Task<TResponse> AskCoordinatorAsync<TResponse>(
-        string group, IRequestMessage<TResponse> request, short version, Func<TResponse, short> errorOf)
+        string group, IRequestMessage<TResponse> request, RequestVersions version, Func<TResponse, short> errorOf)
         where TResponse : IResponseMessage => RetryAsync(group, async () =>
         {
             TResponse answer = await (await CoordinatorAsync(group)).AskAsync(request, version);

@@ -33,7 +33,7 @@ internal static class BrokerProbe
         try
         {
             using ClientConnection connection = await dialer.OpenAsync(address, timeout, stop);
-            MetadataResponse answer = await connection.AskAsync(new MetadataRequest { Topics = [] }, KafkaCluster.MetadataVersion);
+            MetadataResponse answer = await connection.AskAsync(new MetadataRequest { Topics = [] }, KafkaCluster.MetadataVersions);
 
             // The dialer remembers these brokers, for the time when all bootstrap servers are down.
             answer.Brokers.ForEach(broker => dialer.AddressOf(broker.NodeId, broker.Host, broker.Port));

@@ -15,9 +15,9 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
 {
     public const int NoEpoch = -1;
 
-    private const short Version = 11;
     private const short VersionWithIds = 13;
 
+    public static readonly RequestVersions Versions = new(5, 11); // Version 5 is the first that tells where a log starts.
     private static readonly TimeSpan MaxCallTime = TimeSpan.FromMilliseconds(600);
 
     private readonly TopicLeaders _leaders = new(cluster, topic, patience ?? TimeSpan.FromMilliseconds(cluster.TimeoutMs));
@@ -93,11 +93,11 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
     }
 
     /// <summary>Sends one request, with topic ids if the broker knows them.</summary>
-    public static async Task<FetchResponse> SendAsync(ClientConnection leader, FetchRequest request, FetchEnd end = FetchEnd.Shown)
+    public static Task<FetchResponse> SendAsync(ClientConnection leader, FetchRequest request, FetchEnd end = FetchEnd.Shown)
     {
         request.WantedEnd = (sbyte)end;
-        bool hasIds = request.Topics.TrueForAll(one => one.TopicId != Guid.Empty) && await leader.ServesAsync(ApiKey.Fetch, VersionWithIds);
-        return await leader.AskAsync(request, hasIds ? VersionWithIds : Version);
+        bool hasIds = request.Topics.TrueForAll(one => one.TopicId != Guid.Empty);
+        return leader.AskAsync(request, Versions with { Preferred = hasIds ? VersionWithIds : null });
     }
 
     // A leader fills its answer in the order of the request, so partitions that have just got records come last (KIP-74).

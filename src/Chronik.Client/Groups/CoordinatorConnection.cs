@@ -9,7 +9,7 @@ internal sealed class CoordinatorConnection(KafkaCluster cluster, string group)
 
     /// <summary>Makes one attempt. A second call during a long one gets another connection.</summary>
     /// <inheritdoc cref="ClientConnection.AskAsync"/>
-    public async Task<TResponse> AskAsync<TResponse>(IRequestMessage<TResponse> request, short version, TimeSpan? patience = null)
+    public async Task<TResponse> AskAsync<TResponse>(IRequestMessage<TResponse> request, RequestVersions version, TimeSpan? patience = null)
         where TResponse : IResponseMessage
     {
         ClientConnection? connection = null;
@@ -17,8 +17,6 @@ internal sealed class CoordinatorConnection(KafkaCluster cluster, string group)
         {
             string address = _address ??= await cluster.FindCoordinatorAsync(group);
             connection = await cluster.Pool.BorrowAsync(address);
-            if (!await connection.ServesAsync(request.ApiKey, version))
-                throw new ClientException($"{connection.Address} is too old for the group {group}: it lacks {request.ApiKey} {version}");
             TResponse answer = await connection.AskAsync(request, version, patience);
             cluster.Pool.Return(connection);
             return answer;

@@ -19,12 +19,15 @@ internal sealed class GroupMember(KafkaCluster cluster, string group, string top
 
     private const int SessionMs = 45_000;
     private const int RebalanceMs = 60_000;
+
+    // Older versions of these four lack the name of a static member.
     private const short JoinVersion = 5;
     private const short SyncVersion = 3;
     private const short HeartbeatVersion = 3;
-    private const short LeaveVersion = 1;
     private const short CommitVersion = 7;
-    private const short FetchVersion = 5;
+
+    private static readonly RequestVersions LeaveVersions = new(0, 1);
+    private static readonly RequestVersions FetchVersions = new(2, 5); // Version 2 is the first with an error for the whole group.
 
     // A rebalance takes as long as the slowest member of the group allows. Kafka's clients allow 5 minutes by default.
     private static readonly TimeSpan JoinAnswerTimeout = TimeSpan.FromMinutes(6);
@@ -116,7 +119,7 @@ internal sealed class GroupMember(KafkaCluster cluster, string group, string top
     {
         OffsetFetchResponse answer = await _coordinator.AskAsync(
             new OffsetFetchRequest { GroupId = group, Topics = [new() { Name = topic, PartitionIndexes = [.. partitions] }] },
-            FetchVersion).ConfigureAwait(false);
+            FetchVersions).ConfigureAwait(false);
         Require(answer.ErrorCode);
         Dictionary<int, long> committed = [];
         foreach (OffsetFetchResponse.OffsetFetchResponsePartition partition in answer.Topics.SelectMany(one => one.Partitions))
@@ -169,7 +172,7 @@ internal sealed class GroupMember(KafkaCluster cluster, string group, string top
     {
         _hasLeft = true;
         LeaveGroupRequest request = new() { GroupId = group, MemberId = _id };
-        return _id.Length == 0 ? Task.CompletedTask : _coordinator.AskAsync(request, LeaveVersion);
+        return _id.Length == 0 ? Task.CompletedTask : _coordinator.AskAsync(request, LeaveVersions);
     }
 
     private static bool MustRejoin(KafkaError error) =>

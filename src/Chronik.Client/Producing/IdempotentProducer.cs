@@ -17,11 +17,11 @@ namespace Chronik.Client;
 /// </remarks>
 internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, ProducerOptions options)
 {
-    private const short ProduceVersion = 8;
     public const short ProduceVersionWithIds = 13;
-    private const short InitVersion = 1;
     private const int LargestBatch = 1_000_000;
 
+    private static readonly RequestVersions ProduceVersions = new(3, 8); // Version 3 is the first with message format 2.
+    private static readonly RequestVersions InitVersions = new(0, 1);
     private static readonly TimeSpan SlowAttempt = TimeSpan.FromMilliseconds(400);
 
     private readonly Dictionary<int, PartitionBatch> _batches = [];
@@ -89,7 +89,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
     public async Task<KafkaError> InitAsync()
     {
         InitProducerIdRequest request = new() { TransactionalId = null, TransactionTimeoutMs = 60_000 };
-        InitProducerIdResponse answer = await AskAsync(await ConnectAsync(leader: null, Traffic.Changes), request, InitVersion);
+        InitProducerIdResponse answer = await AskAsync(await ConnectAsync(leader: null, Traffic.Changes), request, InitVersions);
         if (answer.ErrorCode != 0) return (KafkaError)answer.ErrorCode;
         _identity = new ProducerIdentity(answer.ProducerId, answer.ProducerEpoch, Stopwatch.GetTimestamp()) { Topic = Topic.Id };
         foreach (PartitionBatch batch in _batches.Values.Where(batch => batch.NeedsIdentity)) batch.SetIdentity(_identity);
@@ -152,14 +152,15 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
             // Connects before it seals, so that a batch for a broker that is away is surely not written.
             Traffic traffic = open.Exists(batch => batch.IsStalled) ? Traffic.StalledWrites : Traffic.Writes;
             ClientConnection connection = await ConnectAsync(leader, traffic);
-            bool hasId = Topic.Id != default && await connection.ServesAsync(ApiKey.Produce, ProduceVersionWithIds);
+            RequestVersions usable = ProduceVersions with { Preferred = Topic.Id == default ? null : ProduceVersionWithIds };
+            short version = await connection.ChooseAsync(ApiKey.Produce, usable);
             KeepFirstRequest(open);
             Settle(RefuseIfTooLarge);
             if (open.Count == 0) return results;
 
             bool[] wereInDoubt = [.. open.Select(batch => batch.IsInDoubt)];
             open.ForEach(batch => batch.IsInDoubt = true);
-            ProduceResponse response = await AskAsync(connection, RequestFor(open), hasId ? ProduceVersionWithIds : ProduceVersion);
+            ProduceResponse response = await AskAsync(connection, RequestFor(open), version);
             NoteStall();
             ILookup<int, ProduceResponse.PartitionProduceResponse> answers =
                 response.Responses.SelectMany(one => one.PartitionResponses).ToLookup(one => one.Index);
@@ -201,7 +202,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
     }
 
     // A shared connection outlives this producer, so it does not notice the stop.
-    private Task<TResponse> AskAsync<TResponse>(ClientConnection connection, IRequestMessage<TResponse> request, short version)
+    private Task<TResponse> AskAsync<TResponse>(ClientConnection connection, IRequestMessage<TResponse> request, RequestVersions version)
         where TResponse : IResponseMessage
     {
         cluster.Stop.ThrowIfCancellationRequested();

@@ -23,9 +23,10 @@ internal sealed record SettingRow(
 /// <param name="Name">For brokers: the id, or empty for the default of all brokers.</param>
 internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
 {
-    private const short DescribeVersion = 3;
     private const short AlterVersion = 0;
     private const int TopicsPerRequest = 500;
+
+    private static readonly RequestVersions DescribeVersions = new(1, 3);
 
     /// <summary>The <see cref="SettingRow.Source"/> of the values that are set for this owner.</summary>
     public string OwnSource => Kind switch
@@ -53,19 +54,19 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
     {
         DescribeConfigsRequest request = DescribeRequest(explains);
         return RowsOf(explains, Broker is null
-            ? await cluster.AskAnyAsync(request, DescribeVersion)
-            : await (await ConnectAsync(cluster)).AskAsync(request, DescribeVersion));
+            ? await cluster.AskAnyAsync(request, DescribeVersions)
+            : await (await ConnectAsync(cluster)).AskAsync(request, DescribeVersions));
     }
 
     /// <summary>The settings as one broker knows them.</summary>
     /// <exception cref="ClientException">The broker refuses.</exception>
     public async Task<IReadOnlyList<SettingRow>> ReadAtAsync(ClientConnection broker) =>
-        RowsOf(explains: false, await broker.AskAsync(DescribeRequest(explains: false), DescribeVersion));
+        RowsOf(explains: false, await broker.AskAsync(DescribeRequest(explains: false), DescribeVersions));
 
     /// <summary>A group's settings as its coordinator knows them. It may learn of a change later than other brokers.</summary>
     /// <exception cref="ClientException">The broker refuses.</exception>
     public async Task<IReadOnlyList<SettingRow>> ReadAtCoordinatorAsync(KafkaCluster cluster) =>
-        RowsOf(explains: false, await cluster.AskCoordinatorAsync(Name, DescribeRequest(explains: false), DescribeVersion, _ => 0));
+        RowsOf(explains: false, await cluster.AskCoordinatorAsync(Name, DescribeRequest(explains: false), DescribeVersions, _ => 0));
 
     /// <summary>Completes when the group's coordinator knows that the group has its own value for a setting.</summary>
     /// <exception cref="ClientException">The broker refuses, or takes too long.</exception>
@@ -93,7 +94,7 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
             const sbyte Topic = (sbyte)ConfigResourceKind.Topic;
             foreach (string name in names)
                 request.Resources.Add(new() { ResourceType = Topic, ResourceName = name, ConfigurationKeys = keys?.ToList() });
-            foreach (DescribeConfigsResponse.DescribeConfigsResult result in (await cluster.AskAnyAsync(request, DescribeVersion)).Results)
+            foreach (DescribeConfigsResponse.DescribeConfigsResult result in (await cluster.AskAnyAsync(request, DescribeVersions)).Results)
             {
                 KafkaError error = (KafkaError)result.ErrorCode;
                 if (error == KafkaError.UnknownTopicOrPartition) continue;

@@ -14,9 +14,10 @@ internal static class PartitionOffsets
     /// <summary>The last offset in the object store.</summary>
     public const long LastCopied = -5;
 
-    private const short Version = 5;
     private const short LastCopiedVersion = 9;
-    private const short EpochEndVersion = 3;
+
+    public static readonly RequestVersions Versions = new(2, 5); // Version 2 is the first that tells the end of the committed records.
+    private static readonly RequestVersions EpochEndVersions = new(2, 3);
 
     /// <summary>Asks the leaders for offsets.</summary>
     /// <param name="timestamp">
@@ -51,7 +52,7 @@ internal static class PartitionOffsets
         ListOffsetsRequest request = new() { ReplicaId = -1, IsolationLevel = isCommitted ? (sbyte)1 : (sbyte)0 };
         foreach (IGrouping<string, TopicPartition> topic in names.GroupBy(name => name.Topic))
             request.Topics.Add(new() { Name = topic.Key, Partitions = [.. topic.Select(QuestionFor)] });
-        ListOffsetsResponse answer = await leader.AskAsync(request, timestamp == LastCopied ? LastCopiedVersion : Version);
+        ListOffsetsResponse answer = await leader.AskAsync(request, timestamp == LastCopied ? LastCopiedVersion : Versions);
         return answer.Topics.SelectMany(
             topic => topic.Partitions, (topic, one) => new ListedOffset(new(topic.Name, one.PartitionIndex), one.ErrorCode, one.Offset));
 
@@ -73,7 +74,7 @@ internal static class PartitionOffsets
                 // The end of the leader's own epoch is the end of its log.
                 OffsetForLeaderEpochRequest request = new() { Topics = [new() { Topic = topic }] };
                 foreach (int one in led) request.Topics[0].Partitions.Add(new() { Partition = one, LeaderEpoch = epochs[one] });
-                OffsetForLeaderEpochResponse answer = await (await cluster.BrokerAsync(led.Key)).AskAsync(request, EpochEndVersion);
+                OffsetForLeaderEpochResponse answer = await (await cluster.BrokerAsync(led.Key)).AskAsync(request, EpochEndVersions);
                 foreach (OffsetForLeaderEpochResponse.EpochEndOffset partition in answer.Topics.SelectMany(one => one.Partitions))
                 {
                     if (partition.ErrorCode != 0) return (false, Refusal.OfLeader(partition.ErrorCode));

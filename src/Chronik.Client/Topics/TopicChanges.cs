@@ -10,9 +10,10 @@ internal static class TopicChanges
     public const short Default = -1;
 
     private const short CreateVersion = 5;
-    private const short DeleteVersion = 5;
-    private const short GrowVersion = 1;
-    private const short EmptyVersion = 1;
+
+    private static readonly RequestVersions DeleteVersions = new(1, 5);
+    private static readonly RequestVersions GrowVersions = new(0, 1);
+    private static readonly RequestVersions EmptyVersions = new(0, 1);
 
     /// <returns>A result for each topic, which may be an error.</returns>
     public static async Task<IReadOnlyList<CreateTopicsResponse.CreatableTopicResult>> CreateAsync(
@@ -43,7 +44,7 @@ internal static class TopicChanges
         KafkaCluster cluster, IEnumerable<string> names)
     {
         DeleteTopicsRequest request = new() { TopicNames = [.. names], TimeoutMs = cluster.TimeoutMs };
-        return (await (await cluster.AnyBrokerAsync()).AskAsync(request, DeleteVersion)).Responses;
+        return (await (await cluster.AnyBrokerAsync()).AskAsync(request, DeleteVersions)).Responses;
     }
 
     /// <param name="count">The new number of partitions.</param>
@@ -55,7 +56,7 @@ internal static class TopicChanges
             Topics = [new() { Name = topic, Count = count, Assignments = null }],
             TimeoutMs = cluster.TimeoutMs,
             ValidateOnly = isDry,
-        }, GrowVersion);
+        }, GrowVersions);
         Refusal.ThrowIfError(topic, answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage);
     }
 
@@ -72,7 +73,7 @@ internal static class TopicChanges
                 DeleteRecordsRequest.DeleteRecordsTopic asked = new() { Name = topic };
                 foreach (int partition in led) asked.Partitions.Add(new() { PartitionIndex = partition, Offset = ends[partition] });
                 DeleteRecordsResponse answer = await (await cluster.BrokerAsync(led.Key))
-                    .AskAsync(new DeleteRecordsRequest { Topics = [asked], TimeoutMs = cluster.TimeoutMs }, EmptyVersion);
+                    .AskAsync(new DeleteRecordsRequest { Topics = [asked], TimeoutMs = cluster.TimeoutMs }, EmptyVersions);
                 short error = answer.Topics.SelectMany(one => one.Partitions).Select(one => one.ErrorCode).FirstOrDefault(one => one != 0);
                 if (error == (short)KafkaError.PolicyViolation) throw OnlyCompacted(topic);
                 if (error != 0) return (false, Refusal.OfLeader(error));

@@ -25,7 +25,7 @@ public sealed class BrokerChangeTests
         Assert.Equal(Healthy, (await cluster.AnyBrokerAsync()).Address);
     }
 
-    /// <summary>Both give the same answer to every request: that to FindCoordinator, in version 2.</summary>
+    /// <summary>Both give the same answer to every request after the greeting: that to FindCoordinator, in version 2.</summary>
     private sealed class TwoBrokers : IDialer
     {
         private const int Answers = 10_000;
@@ -47,7 +47,8 @@ public sealed class BrokerChangeTests
                 0, (byte)error, 0, 0, // An error without a message.
                 0, 0, 0, 2, 0, 1, (byte)'b', 0, 0, 0, 1, // Node 2 at b:1.
             ];
-            MemoryStream answers = new([.. Enumerable.Repeat(answer, Answers).SelectMany(bytes => bytes)]);
+            byte[] versions = [0, 0, 0, 16, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 10, 0, 2, 0, 2]; // One API: FindCoordinator 2.
+            MemoryStream answers = new([.. versions, .. Enumerable.Repeat(answer, Answers).SelectMany(bytes => bytes)]);
             return Task.FromResult(new ClientConnection(address, "test", Stream.Null, answers, timeout, stop));
         }
     }

@@ -139,7 +139,7 @@ public sealed class LoginChangeTests(SecuredFixture broker)
         using ClientConnection connection = await OpenAsync(new(own.BootstrapServers, options), own.BootstrapServers);
         await Eventually.TrueAsync(() => connection.Login!.IsDue);
 
-        Assert.Single((await connection.AskAsync(new MetadataRequest { Topics = [] }, KafkaCluster.MetadataVersion)).Brokers);
+        Assert.Single((await connection.AskAsync(new MetadataRequest { Topics = [] }, KafkaCluster.MetadataVersions)).Brokers);
 
         Assert.Equal(2, calls);
     }
@@ -160,7 +160,7 @@ public sealed class LoginChangeTests(SecuredFixture broker)
         {
             shell.Write("ca.pem", content);
             using ClientConnection connection = await OpenAsync(dialer, second.BootstrapServers);
-            Assert.True(await connection.ServesAsync(ApiKey.Metadata, KafkaCluster.MetadataVersion));
+            Assert.True(await connection.ServesAsync(ApiKey.Metadata, KafkaCluster.MetadataVersions));
         }
 
         Assert.Contains("former authorities stay", Assert.Single(warnings));

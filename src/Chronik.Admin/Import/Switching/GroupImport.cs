@@ -12,7 +12,7 @@ internal sealed record ImportedOffset(string Topic, int Partition, long Offset, 
 /// <param name="verify">Compares a compacted topic whose copy may have missed a tombstone; null to skip that.</param>
 internal sealed class GroupImport(ImportClusters clusters, string group, VerifyTopic? verify, Action<string> note)
 {
-    private const short StableFetchVersion = 7;
+    private static readonly RequestVersions StableFetchVersions = new(2, 7); // A broker without version 7 cannot wait for transactions.
 
     public static ClientException StillRuns(string group) => new(
         $"{group}: the group still runs at the source. Stop its consumers first. A killed one counts until its session expires.");
@@ -99,7 +99,7 @@ internal sealed class GroupImport(ImportClusters clusters, string group, VerifyT
 
         // RequireStable waits for offsets that an open transaction has committed.
         OffsetFetchResponse answer = await clusters.Source.AskCoordinatorAsync(
-            group, new OffsetFetchRequest { GroupId = group, Topics = null, RequireStable = true }, StableFetchVersion,
+            group, new OffsetFetchRequest { GroupId = group, Topics = null, RequireStable = true }, StableFetchVersions,
             found => found.Topics.SelectMany(topic => topic.Partitions).Select(one => one.ErrorCode)
                 .Prepend(found.ErrorCode).FirstOrDefault(code => code != 0));
         IEnumerable<(TopicPartition, string)> metadata =
