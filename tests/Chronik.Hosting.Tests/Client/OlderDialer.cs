@@ -13,7 +13,7 @@ internal sealed class OlderDialer(string server, Dictionary<ApiKey, short> newes
     private const int FirstEntryAt = 10; // After the correlation id, the error, and the number of entries.
     private const int EntryBytes = 6;
 
-    public ConcurrentQueue<(ApiKey Api, short Version)> Sent { get; } = new();
+    public ConcurrentQueue<(ApiKey Api, int Version)> Sent { get; } = new();
 
     public IEnumerable<string> First => [server];
 

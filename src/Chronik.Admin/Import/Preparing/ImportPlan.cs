@@ -27,6 +27,8 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
     {
         IReadOnlyList<ImportTopic> chosen = await ImportSetup.ChooseWithSchemasAsync(clusters, names, options, _notes.Add);
         bool hasNoteOnSchemas = _notes.Count > 0 || chosen.Any(one => one is { Name: TopicNames.Schemas, Refusal: not null });
+        await ImportSetup.NoteLeftOutAsync(clusters, names, _notes.Add);
+        _notes.AddRange(await TryAsync("the source", () => SourceVersions.NotesAsync(clusters.Source)));
         foreach (IGrouping<string?, string> alike in chosen.GroupBy(one => one.Refusal, one => one.Name).Where(one => one.Key is not null))
             Note(alike, $"not copied: {alike.Key}");
         ImportTopic[] topics = [.. chosen.Where(one => one.Refusal is null)];
@@ -39,9 +41,11 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
         if (!hasSchemas && !hasNoteOnSchemas) _notes.Add($"schemas: the source shows no topic {TopicNames.Schemas}, so none are copied");
         IReadOnlyList<PlannedSubject> schemas =
             hasSchemas ? await TryAsync("schemas", () => SchemaSurvey.RunAsync(clusters.Source, _notes.Add)) : [];
-        IReadOnlyList<AclRule> acls = options.CopiesAcls ? await TryAsync("ACLs", () => PlanAclsAsync(topics)) : [];
+        IReadOnlyList<AclRule> acls =
+            options.CopiesAcls ? await TryAsync("`import run` would create no topic, because of ACLs", () => PlanAclsAsync(topics)) : [];
         if (acls.Count > 0) _notes.Add($"ACLs: set {AclSettings.SuperUsersKey} and {AclSettings.UnprotectedKey} here as at the source");
         await NoteUsersAndQuotasAsync();
+        await new RecordSurvey(clusters, Note).RunAsync(topics); // Last, because it may use up a quota.
         return new ImportPlan(planned, groups, schemas, [.. acls.Select(rule => rule.ToString())], _notes);
     }
 

@@ -11,6 +11,7 @@ internal static class ImportSetup
     public static async Task<IReadOnlyList<ImportTopic>> ChooseWithSchemasAsync(
         ImportClusters clusters, IReadOnlyCollection<string> names, CopyOptions options, Action<string> note)
     {
+        await SourceVersions.RequireAsync(clusters.Source);
         KafkaError error = (KafkaError)(await clusters.Source.MetadataAsync([TopicNames.Schemas])).Topics[0].ErrorCode;
 
         // Kafka also refuses a topic that does not exist, so the refusal cannot stop the import.
@@ -27,12 +28,23 @@ internal static class ImportSetup
         return [.. topics.Where(topic => topic.Name != schemas.Name)];
     }
 
+    /// <summary>Names the ordinary topics that an import of all topics leaves out.</summary>
+    public static async Task NoteLeftOutAsync(ImportClusters clusters, IReadOnlyCollection<string> names, Action<string> note)
+    {
+        if (names.Count > 0) return;
+        IEnumerable<string> ordinary =
+            (await clusters.Source.MetadataAsync(null)).Topics.Where(one => !one.IsInternal).Select(one => one.Name!);
+        string[] left = [.. ordinary.Where(name => name.StartsWith("__", StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
+        if (left.Length > 0) note($"{string.Join(", ", left)}: a topic that begins with __ is copied only if you name it");
+    }
+
     /// <summary>Returns the topics to copy. The observer hears of all others.</summary>
     public static async Task<IReadOnlyList<string>> RunAsync(
         ImportClusters clusters, IReadOnlyCollection<string> names, CopyOptions options, IImportObserver observer)
     {
         Action<string> note = observer.Note;
         IReadOnlyList<ImportTopic> chosen = await ChooseWithSchemasAsync(clusters, names, options, note);
+        await NoteLeftOutAsync(clusters, names, note);
         foreach (ImportTopic refused in chosen.Where(one => one.Refusal is not null)) observer.Stopped(refused.Name, refused.Refusal!);
         ImportTopic[] topics = [.. chosen.Where(one => one.Refusal is null)];
         foreach (ImportStatus one in await ImportSurvey.ReadAsync(clusters, topics.Where(one => one.IsOrdinary).Select(one => one.Name)))

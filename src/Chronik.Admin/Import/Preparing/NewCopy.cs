@@ -14,37 +14,31 @@ internal sealed record CopyOptions(short? Replicas, IReadOnlyList<(string Name, 
 /// <param name="Notes">A message for each setting that is not copied.</param>
 internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<string, string> Settings, IReadOnlyList<string> Notes)
 {
-    /// <summary>These settings decide which records stay and are accepted, so no default of this cluster may replace them.</summary>
-    private static readonly string[] AlwaysCopied =
-        [.. DescribedTopic.RetentionKeys, TopicConfigs.MessageTimestampType, TopicConfigs.MaxMessageBytes];
-
-    /// <summary>These settings refer to the source's brokers or to its object store.</summary>
-    private static readonly string[] NeverCopied =
-    [
-        TopicConfigs.LeaderThrottledReplicas, TopicConfigs.FollowerThrottledReplicas, TopicConfigs.LeaderDataCenter,
-        TopicConfigs.RemoteStorageEnable, TopicConfigs.RemoteCopyDisable, TopicConfigs.RemoteDeleteOnDisable,
-        TopicConfigs.LocalRetentionMs, TopicConfigs.LocalRetentionBytes, .. ImportConfigs.Names,
-    ];
-
     /// <summary>For the topics that have no copy yet.</summary>
     public static async Task<IReadOnlyList<NewCopy>> PlanAsync(
-        ImportClusters clusters, IEnumerable<ImportTopic> topics, CopyOptions options)
+        ImportClusters clusters, IReadOnlyList<ImportTopic> topics, CopyOptions options)
     {
         ImportTopic[] missing = [.. topics.Where(topic => topic.Copy is null)];
         int brokers = (await clusters.Target.BrokerIdsAsync()).Count;
         Dictionary<string, IReadOnlyList<SettingRow>> settings =
             await SettingsOwner.ReadTopicsAsync(clusters.Source, missing.Select(topic => topic.Name));
-        return [.. missing.Where(one => settings.ContainsKey(one.Name)).Select(one => Of(one, settings[one.Name], options, brokers))];
+        CopiedValidation validation =
+            await CopiedValidation.ReadAsync(clusters, topics, settings.Values.SelectMany(CopiedSettings.Translate));
+        IEnumerable<ImportTopic> described = missing.Where(topic => settings.ContainsKey(topic.Name));
+        return [.. described.Select(topic => Of(topic, settings[topic.Name], options, brokers, validation))];
     }
 
-    public static NewCopy Of(ImportTopic topic, IEnumerable<SettingRow> effective, CopyOptions options, int brokers)
+    public static NewCopy Of(
+        ImportTopic topic, IEnumerable<SettingRow> effective, CopyOptions options, int brokers, CopiedValidation validation)
     {
         if (topic.Name == TopicNames.Schemas) options = options with { Settings = [] }; // The registry needs its own settings.
         Dictionary<string, string> settings = [];
         List<string> notes = [];
-        foreach (SettingRow row in effective.Where(IsChosen).ExceptBy(options.Settings.Select(one => one.Name), row => row.Name))
+        IReadOnlyList<SettingRow> rows = CopiedSettings.Translate(effective);
+        foreach (SettingRow row in rows.Where(CopiedSettings.IsChosen).ExceptBy(options.Settings.Select(one => one.Name), row => row.Name))
         {
-            if (WhyNotCopied(row) is { } why) notes.Add($"{row.Name}={row.Value} is not copied: {why}");
+            string? why = CopiedSettings.WhyNotCopied(row) ?? validation.WhyNotCopied(topic.Name, row, rows);
+            if (why is not null) notes.Add($"{row.Name}={row.Value} is not copied: {why}");
             else settings[row.Name] = row.Value!;
         }
 
@@ -70,23 +64,5 @@ internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<str
         if (created.ErrorCode != 0 || created.ReplicationFactor == before) return Notes;
         string reason = before == 2 ? ". With 2, Chronik would need both" : "";
         return [.. Notes, $"{Words.Count(created.ReplicationFactor, "replica")} here, {before} at the source{reason}"];
-    }
-
-    /// <summary>True for a value that someone has chosen, or that would be another one here.</summary>
-    private static bool IsChosen(SettingRow row)
-    {
-        if (row.Value is null) return false;
-        if (row.Source == "topic" || AlwaysCopied.Contains(row.Name)) return true;
-        if (TopicConfigs.Find(row.Name) is not { } key) return row.Source != "default";
-        return row.Value != key.Default && (key.Effect == ConfigEffect.Served || row.Source != "default");
-    }
-
-    private static string? WhyNotCopied(SettingRow row)
-    {
-        if (AlwaysCopied.Contains(row.Name)) return null;
-        if (row is { Name: TopicConfigs.RemoteStorageEnable, Value: "true" })
-            return "tiered records come to the disks here, and are not in the plan's size. --config sets it here";
-        if (NeverCopied.Contains(row.Name)) return "it refers to the source's brokers or object store. --config sets it here";
-        return TopicConfigs.Find(row.Name) is null ? "Chronik has no such setting" : TopicConfigs.Refusal(row.Name, row.Value!);
     }
 }

@@ -38,14 +38,15 @@ public sealed class ImportSetupTests(ImportFixture import) : IClassFixture<Impor
         MetadataResponse.MetadataResponseTopic metadata = new() { Partitions = [new() { ReplicaNodes = [1, 2] }] };
         ImportTopic topic = new("t", "cluster", new DescribedTopic(metadata, []), Copy: null);
 
-        NewCopy copy = NewCopy.Of(topic, [new SettingRow(name, value, origin)], new(null, [], CopiesAcls: true), brokers: 3);
+        NewCopy copy =
+            NewCopy.Of(topic, [new SettingRow(name, value, origin)], new(null, [], CopiesAcls: true), brokers: 3, new([]));
 
         Assert.Equal((3, isCopied ? value : null), (copy.Replicas, copy.Settings.GetValueOrDefault(name)));
         if (note is null) Assert.Empty(copy.Notes);
         else Assert.Matches($"^{name}={value} is not copied: .*{note}", Assert.Single(copy.Notes));
     }
 
-    private static async Task<string> RegisterAsync(BrokerFixture broker, string subject, string type)
+    internal static async Task<string> RegisterAsync(BrokerFixture broker, string subject, string type)
     {
         using HttpClient http = new();
         using HttpResponseMessage answer =
