@@ -77,8 +77,9 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
 
     private async Task<IReadOnlyList<AclRule>> PlanAclsAsync(IEnumerable<ImportTopic> topics)
     {
-        AclImport acls = await AclImport.PlanAsync(clusters, topics.Where(one => one.Copy is null).Select(one => one.Name));
-        Note(acls.Exposed, AclImport.WhyExposed);
+        AclImport acls = await AclImport.PlanAsync(clusters, [.. topics.Where(one => one.Copy is null).Select(one => one.Name)]);
+        foreach (IGrouping<string, string> alike in acls.Refused.GroupBy(one => one.Value, one => one.Key)) Note(alike, alike.Key);
+        _notes.AddRange(acls.Notes);
         return acls.Missing;
     }
 

@@ -51,17 +51,18 @@ internal static class ImportSetup
             observer.FoundOrdinary(one);
 
         // ACLs come only with new topics, so that a restart does not bring back those that were deleted here.
-        IReadOnlyList<NewCopy> missing = await NewCopy.PlanAsync(clusters, topics, options);
-        bool copiesAcls = missing.Count > 0 && options.CopiesAcls;
-        AclImport acls = copiesAcls ? await AclImport.PlanAsync(clusters, missing.Select(copy => copy.Topic.Name)) : AclImport.None;
-        NewCopy[] allowed = [.. missing.ExceptBy(acls.Exposed, copy => copy.Topic.Name)];
-        if (allowed.Length > 0 && acls.Missing.Count > 0)
+        HashSet<string> missing = [.. topics.Where(topic => topic.Copy is null).Select(topic => topic.Name)];
+        AclImport acls = missing.Count > 0 && options.CopiesAcls ? await AclImport.PlanAsync(clusters, missing) : AclImport.None;
+        IReadOnlyList<NewCopy> allowed =
+            await NewCopy.PlanAsync(clusters, [.. topics.ExceptBy(acls.Refused.Keys, topic => topic.Name)], options);
+        if (allowed.Count > 0 && acls.Missing.Count > 0)
         {
             await AclChanges.CreateAsync(clusters.Target, acls.Missing);
             note($"copied {Words.Count(acls.Missing.Count, "ACL")}");
         }
 
-        foreach (string topic in acls.Exposed) observer.Stopped(topic, AclImport.WhyExposed);
+        foreach (string text in acls.Notes) note(text);
+        foreach ((string topic, string reason) in acls.Refused) observer.Stopped(topic, reason);
         List<string> copied = [.. topics.Where(topic => topic.IsImporting).Select(topic => topic.Name)];
         foreach (NewCopy copy in allowed.OrderBy(copy => copy.Topic.Name != TopicNames.Schemas))
         {

@@ -129,6 +129,43 @@ public sealed class ImportAccessTests(BrokerFixture cli) : IClassFixture<BrokerF
         Assert.Equal("later", Assert.Single(await _target.ReadAsync("steady")).Value);
     }
 
+    [Theory]
+    [InlineData("deny app --operation Write --topic shop.done", false)]
+    [InlineData("deny app --operation Read --topic shop.d --prefix", false)]
+    [InlineData("deny app --operation All --topic shop. --prefix", true)]
+    public async Task A_rule_that_closes_a_finished_topic_stays_behind_and_no_new_topic_loses_it(string rule, bool coversNew)
+    {
+        await HereAsync("topic create shop.done");
+        await ThereAsync("topic create shop.done shop.next other -p 1");
+        await HereAsync("acl allow * --operation All --topic shop. --prefix");
+        await ThereAsync("acl allow * --operation All --topic shop. --prefix");
+        await ThereAsync($"acl {rule}");
+        string cause = coversNew ? "shop.next.*: it needs an ACL that could stop the producers" : "an ACL is not copied, because.* clients";
+        Assert.Matches($"{cause} of shop.done here", await HereAsync($"import plan shop.next other {From}"));
+
+        await using RunningImport running = Import("shop.next other");
+        string[] copied = coversNew ? ["other"] : ["other", "shop.next"];
+        foreach (string topic in copied) await AppearsAsync(topic);
+        await HereAsync($"import finish {string.Join(' ', copied)} --quiet-for 0s {From}");
+
+        Assert.Matches($"{cause} of shop.done here", (await running.EndAsync()).Errors);
+        Assert.DoesNotMatch("app", await HereAsync("acl list"));
+        Assert.Equal(!coversNew, (await HereAsync("topic list")).Contains("shop.next", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_finished_topic_that_is_open_to_everyone_gets_no_first_rule()
+    {
+        await HereAsync("topic create done");
+        await ThereAsync("topic create done next -p 1");
+        await ThereAsync("acl allow auditor --operation Read --topic done");
+
+        await using RunningImport running = Import("next");
+        await AppearsAsync("next");
+
+        Assert.DoesNotMatch("auditor", await HereAsync("acl list"));
+    }
+
     private static Task<ChronikBroker> StartAsync(string superUser, string[] users, bool isOpen = true) =>
         ChronikBroker.StartAsync(options =>
         {
