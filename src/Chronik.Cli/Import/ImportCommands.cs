@@ -86,6 +86,7 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
             IReadOnlyList<SourceGroup> groups = await SourceGroup.ListAsync(clusters, names, session.PrintNote);
             ImportText.Print(session, new ImportOverview([.. all.Select(ImportRow.Of)], groups));
             foreach (string warning in all.SelectMany(topic => topic.Warnings())) session.PrintNote(warning);
+            foreach (string change in await SourceChanges.FindAsync(clusters, all.Select(one => one.Topic))) session.PrintNote(change);
             await session.Terminal.Text.FlushAsync(session.Stop);
             CommandException.ThrowIfAny([.. all.Where(one => one.Problem is not null).Select(one => $"{one.Topic.Name}: {one.Problem}")]);
         });

@@ -55,9 +55,7 @@ internal sealed record ImportStatus(ImportTopic Topic, IReadOnlyList<PartitionCo
     {
         if (Partitions.Count(one => one.IsCheckCutShort) is > 0 and var cut)
             yield return $"{Topic.Name}: the records of {Words.Count(cut, "partition")} are not checked, because of the source's quota";
-        if (Topic is not { IsImporting: true, Original: { } original, Copy: { } copy }) yield break;
-        foreach (string key in DescribedTopic.RetentionKeys.Where(key => original.ValueOf(key) != copy.ValueOf(key)))
-            yield return $"{Topic.Name}: {key} is {copy.ValueOf(key)} here, and {original.ValueOf(key)} at the source";
+        if (Topic is not { IsImporting: true, Original: not null }) yield break;
         if (Partitions.FirstOrDefault(one => one.Start > one.SourceStart) is { } shorter)
             yield return $"{shorter.Name}: the offsets {shorter.SourceStart} to {shorter.Start - 1} are deleted here, not at the source";
         if (Partitions.FirstOrDefault(one => one is { Missed.First: > 0, StopReason: null }) is { } overtaken)

@@ -35,6 +35,7 @@ internal sealed class ImportFinish(ImportClusters clusters, TimeSpan quiet, Veri
 
         // All else comes afterwards, because producers wait for the opening, and a refused command must have moved no group.
         foreach (string warning in topics.SelectMany(topic => topic.Warnings())) note(warning);
+        foreach (string change in await SourceChanges.FindAsync(clusters, topics.Select(one => one.Topic))) note(change);
         foreach (SourceGroup group in await ListGroupsAsync(names)) await MoveAsync(group, topics);
     }
 

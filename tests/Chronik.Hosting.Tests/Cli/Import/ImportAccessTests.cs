@@ -129,6 +129,27 @@ public sealed class ImportAccessTests(BrokerFixture cli) : IClassFixture<BrokerF
         Assert.Equal("later", Assert.Single(await _target.ReadAsync("steady")).Value);
     }
 
+    [Fact]
+    public async Task Acls_that_only_one_cluster_has_are_named_if_they_concern_the_copies()
+    {
+        await ThereAsync("topic create wages other -p 1");
+        await ThereAsync("acl allow mover --operation All --topic wages");
+        await ThereAsync("acl allow leaver --operation Read --topic wages");
+        await using RunningImport running = Import("wages");
+        await AppearsAsync("wages");
+        await ThereAsync("acl delete leaver --topic wages");
+        await ThereAsync("acl allow joiner --operation Read --group payroll");
+        await ThereAsync("acl allow stranger --operation Read --topic other");
+
+        foreach (string command in (string[])["status wages", "finish wages --quiet-for 0s"])
+        {
+            Answer answer = await cli.RunAsync($"import {command} {From} -b {_target.BootstrapServers}");
+            Assert.Equal(0, answer.Code);
+            Assert.Matches(@"only here: .*wages to User:leaver.*\n.*only at the source: .*payroll to User:joiner", answer.Errors);
+            Assert.DoesNotMatch("stranger|User:mover", answer.Errors);
+        }
+    }
+
     [Theory]
     [InlineData("deny app --operation Write --topic shop.done", false)]
     [InlineData("deny app --operation Read --topic shop.d --prefix", false)]
