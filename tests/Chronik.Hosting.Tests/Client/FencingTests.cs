@@ -91,6 +91,10 @@ public sealed class FencingTests(BrokerFixture broker) : IClassFixture<BrokerFix
         using ClientConnection connection =
             new("silent", "test", stream, stream, TimeSpan.FromMilliseconds(50), default) { DropUnsent = socket.DropUnsent };
 
+        byte[] versions = [0, 0, 0, 16, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 8, 0, 8]; // One API: Produce 8.
+        await accepted.SendAsync(versions);
+        await connection.GreetAsync(Eventually.Timeout);
+
         // The request is larger than the buffers of both sockets.
         ProduceRequest.PartitionProduceData large = new() { Records = new MemoryRecords(new byte[64 << 20]) };
         ProduceRequest request = new() { TopicData = [new() { Name = "t", PartitionData = [large] }] };
