@@ -85,8 +85,8 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
             IEnumerable<string> names = all.Select(one => one.Topic.Name);
             IReadOnlyList<SourceGroup> groups = await SourceGroup.ListAsync(clusters, names, session.PrintNote);
             ImportText.Print(session, new ImportOverview([.. all.Select(ImportRow.Of)], groups));
-            foreach (string warning in all.SelectMany(topic => topic.Warnings())) session.PrintNote(warning);
             foreach (string change in await SourceChanges.FindAsync(clusters, all.Select(one => one.Topic))) session.PrintNote(change);
+            foreach (string warning in all.SelectMany(topic => topic.Warnings())) session.PrintNote(warning);
             await session.Terminal.Text.FlushAsync(session.Stop);
             CommandException.ThrowIfAny([.. all.Where(one => one.Problem is not null).Select(one => $"{one.Topic.Name}: {one.Problem}")]);
         });
