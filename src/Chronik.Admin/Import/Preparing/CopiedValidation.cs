@@ -1,6 +1,5 @@
 using Chronik.Client;
 using Chronik.Metadata;
-using Chronik.Model;
 
 namespace Chronik.Admin;
 
