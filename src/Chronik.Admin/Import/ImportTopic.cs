@@ -28,7 +28,7 @@ internal sealed class DescribedTopic(MetadataResponse.MetadataResponseTopic meta
         TopicConfigs.Compacts(TopicConfigs.CleanupPolicy, settings.GetValueOrDefault(TopicConfigs.CleanupPolicy, ""));
 
     public bool HasRetention => ValueOf(TopicConfigs.CleanupPolicy)?.Contains("delete", StringComparison.Ordinal) == true
-        && (ValueOf(TopicConfigs.RetentionMs) != "-1" || ValueOf(TopicConfigs.RetentionBytes) != "-1");
+        && (NumberOf(TopicConfigs.RetentionMs) >= 0 || NumberOf(TopicConfigs.RetentionBytes) >= 0);
 
     /// <summary>The source's ends at <c>import finish</c>, by partition; empty if they are unknown.</summary>
     public long[] ImportedEnds { get; } = ImportConfigs.ParseEnds(settings.GetValueOrDefault(ImportConfigs.Ends, ""));

@@ -76,7 +76,7 @@ internal static class CopyCheck
         static void StopAsLacking(PartitionCopy copy, long offset) => copy.Stop($"the source's record at offset {offset} is not here");
     }
 
-    private static async Task ListSourceEndsAsync(LeaderRequests source, IReadOnlyList<PartitionCopy> copies)
+    public static async Task ListSourceEndsAsync(LeaderRequests source, IReadOnlyList<PartitionCopy> copies)
     {
         // In the other order, each new record would look like an open transaction.
         await source.ListOffsetsAsync(copies, PartitionOffsets.End, (copy, offset) => copy.SourceEnd = offset);

@@ -141,7 +141,11 @@ internal sealed class LeaderRequests(KafkaCluster cluster, string place, Func<Im
         catch (Exception e) when (e is ConnectionLostException or ClientException) // A broker that dies also breaks TLS and logins.
         {
             if (connection is not null) _connections.Close(connection);
-            foreach (PartitionCopy copy in led) copy.Fail($"{place}: {e.Message}");
+            foreach (PartitionCopy copy in led)
+            {
+                if (e is MissingApiException) copy.Stop($"{place}: {e.Message}");
+                else copy.Fail($"{place}: {e.Message}");
+            }
         }
     }
 }

@@ -18,10 +18,7 @@ internal sealed class RecordSurvey(ImportClusters clusters, Action<IEnumerable<s
         source.PauseMax = PauseMax;
         PartitionCopy[] all = [.. topics.Where(topic => !topic.IsOrdinary).SelectMany(PartitionsOf)];
         await source.ListOffsetsAsync(all, PartitionOffsets.Start, (copy, offset) => copy.SourceStart = copy.Position = offset);
-
-        // In the other order, each new record would look like an open transaction.
-        await source.ListOffsetsAsync(all, PartitionOffsets.End, (copy, offset) => copy.SourceEnd = offset);
-        await source.ListOffsetsAsync(all, PartitionOffsets.End, (copy, offset) => copy.SourceStableEnd = offset, isCommitted: true);
+        await CopyCheck.ListSourceEndsAsync(source, all);
         PartitionCopy[] held = [.. all.Where(copy => copy is { IsHealthy: true, HeldOffsets: > 0 })];
 
         HashSet<string> fresh = [.. topics.Where(topic => topic.Copy is null).Select(topic => topic.Name)];
