@@ -188,6 +188,8 @@ internal sealed class FetchReader(FetchOperation operation)
     private static KafkaError CheckRange(KafkaOffset offset, PartitionView view)
     {
         if (offset >= view.LogStartOffset && offset <= view.LogEndOffset) return KafkaError.None;
+        // The source of an unfinished copy may have the offset already, so the fetch waits as at the log's end.
+        if (offset > view.LogEndOffset && view.Config.ImportSource is not null) return KafkaError.None;
         bool isDeleted = offset < view.LogStartOffset && !view.Config.IsRemote;
         return view.IsLeader || isDeleted ? KafkaError.OffsetOutOfRange : KafkaError.OffsetNotAvailable;
     }
