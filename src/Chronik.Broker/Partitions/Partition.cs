@@ -28,6 +28,7 @@ public sealed class Partition
         Replica = replica;
         Lease = lease;
         Statistics = statistics ?? new ReplicaStatistics();
+        EpochEnds = new EpochEnds(name.Partition);
         _view = view;
     }
 
@@ -66,6 +67,8 @@ public sealed class Partition
 
     /// <summary>The numbers of this replica that metrics and status pages show.</summary>
     internal ReplicaStatistics Statistics { get; }
+
+    internal EpochEnds EpochEnds { get; }
 
     internal PartitionTraffic Traffic { get; init; } = new();
 

@@ -146,7 +146,7 @@ internal sealed class FetchReader(FetchOperation operation)
 
         SetOffsets(item, view, data);
         bool canCompareEpochs = (view.IsLeader || item.Offset <= view.HighWatermark) && item.LastFetchedEpoch >= 0;
-        bool diverges = canCompareEpochs && Diverges(item, view, data, out error);
+        bool diverges = canCompareEpochs && Diverges(item, partition, view, data, out error);
         if (error == KafkaError.None && !diverges) error = CheckRange(item.Offset, view);
         if (error != KafkaError.None) return Refuse(index, item, data, error);
         if (diverges) MustAnswer = true;
@@ -195,10 +195,10 @@ internal sealed class FetchReader(FetchOperation operation)
     }
 
     // KIP-595: the client sends the epoch of its last record. If that epoch ended earlier in this log, the logs have diverged.
-    private static bool Diverges(FetchItem item, PartitionView view, FetchResponse.PartitionData data, out KafkaError error)
+    private static bool Diverges(
+        FetchItem item, Partition partition, PartitionView view, FetchResponse.PartitionData data, out KafkaError error)
     {
-        (LeaderEpoch epoch, KafkaOffset end) =
-            view.Epochs.EndOffsetFor(new LeaderEpoch(item.LastFetchedEpoch), view.Epoch, view.LogEndOffset);
+        (LeaderEpoch epoch, KafkaOffset end) = partition.EpochEnds.Find(view, new LeaderEpoch(item.LastFetchedEpoch), item.Offset);
         error = epoch == LeaderEpoch.Unknown ? KafkaError.OffsetOutOfRange : KafkaError.None;
         if (error != KafkaError.None || (epoch.Value >= item.LastFetchedEpoch && end >= item.Offset)) return false;
         data.DivergingEpoch = new() { Epoch = epoch.Value, EndOffset = end.Value };

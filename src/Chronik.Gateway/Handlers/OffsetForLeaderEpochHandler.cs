@@ -47,7 +47,7 @@ internal sealed class OffsetForLeaderEpochHandler(GatewayServices services)
         PartitionView view = partition.View;
         error = view.CheckLeader(asked.CurrentLeaderEpoch);
         if (error != KafkaError.None) return Refused(asked, error);
-        (LeaderEpoch epoch, KafkaOffset end) = view.Epochs.EndOffsetFor(new LeaderEpoch(asked.LeaderEpoch), view.Epoch, view.LogEndOffset);
+        (LeaderEpoch epoch, KafkaOffset end) = partition.EpochEnds.Find(view, new LeaderEpoch(asked.LeaderEpoch));
         return new() { Partition = asked.Partition, LeaderEpoch = epoch.Value, EndOffset = end.Value };
     }
 
