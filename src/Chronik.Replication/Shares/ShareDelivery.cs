@@ -295,7 +295,9 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     {
         if (group.Node.Level() < FeatureLevel.NewGroupProtocols) return KafkaError.UnsupportedVersion;
         if (known is not null && request.Epoch.Value < known.Epoch.Value) return KafkaError.FencedStateEpoch;
-        if (request.Kind != ShareOrderKind.Delete && request.Start > machine.Log.NextOffset) return KafkaError.OffsetOutOfRange;
+        bool mayArriveLater = group.Config.ImportSource is not null; // The group waits at its start until the copy gets there.
+        bool isBeyondEnd = request.Start > machine.Log.NextOffset && !mayArriveLater;
+        if (request.Kind != ShareOrderKind.Delete && isBeyondEnd) return KafkaError.OffsetOutOfRange;
         if (request.Kind == ShareOrderKind.Reset && known is { Locks.IsAnyHeld: true }) return KafkaError.NonEmptyGroup;
         return known is not null || request.Kind == ShareOrderKind.Delete ? KafkaError.None : _admission.Admit(request, _groups.Count);
     }
