@@ -15,15 +15,27 @@ internal sealed class PartitionImport : IAppendSink
     private PartitionImport(int batches) => _pending = batches;
 
     /// <summary>Why a partition takes no batches of this source; null if it does.</summary>
-    public static BatchRefusal? FindRefusal(PartitionView view, string source)
+    public static BatchRefusal? FindRefusal(PartitionView view, string source, MetadataImage image, string clusterId)
     {
         if (!view.IsLeader) return new(KafkaError.NotLeaderOrFollower, "this node does not lead the partition at the moment");
         if (view.Config.ImportSource != source) return new(KafkaError.PolicyViolation, $"its {ImportConfigs.Source} is not {source}");
-        if (view.Epoch.Value < RecoveryGaps.Epochs) return null;
+        if (!MayEndWithRecovery(view, image, clusterId)) return null;
         if (view.FindShownEnd() is not { } shownEnd) return new(KafkaError.KafkaStorageError, "the disk cannot be read at the moment");
         if (shownEnd >= view.HighWatermark) return null;
         string jump = $"a restore or a take-over has skipped the offsets from {shownEnd} on";
         return new(KafkaError.PolicyViolation, $"{jump}. `chronik import restart` begins the copy again");
+    }
+
+    /// <summary>
+    /// Begins an election if the source's leader epoch is above the partition's, and then returns a refusal that the importer retries.
+    /// Java's consumer waits forever for a leader with at least the epoch that it has stored with its offset.
+    /// </summary>
+    public static BatchRefusal? AdoptEpoch(Partition partition, int sourceEpoch, int level)
+    {
+        if (level < FeatureLevel.ImportNotes) return null; // A recovery could not tell that a finished topic was imported.
+        if (sourceEpoch <= partition.View.Epoch.Value || sourceEpoch > EpochRaise.SourceEpochMax) return null;
+        partition.RaiseEpoch(new LeaderEpoch(sourceEpoch));
+        return new(KafkaError.NotLeaderOrFollower, $"the partition raises its leader epoch above the source's, which is {sourceEpoch}");
     }
 
     /// <summary>Null once all batches are committed. After a refusal, the first ones may be committed all the same.</summary>
@@ -47,5 +59,19 @@ internal sealed class PartitionImport : IAppendSink
         if (result.Error != KafkaError.None)
             Interlocked.CompareExchange(ref _firstRefusal, new BatchRefusal(result.Error, result.Message ?? $"{result.Error}"), null);
         if (Interlocked.Decrement(ref _pending) == 0) _done.SetResult(_firstRefusal);
+    }
+
+    /// <summary>
+    /// An import itself skips offsets and epochs, so neither shows a recovery. But a restore marks the topic, and a take-over is counted
+    /// in the metadata and begins an epoch with its jump.
+    /// </summary>
+    private static bool MayEndWithRecovery(PartitionView view, MetadataImage image, string clusterId)
+    {
+        if (view.Config.RestoredEpoch > 0) return true;
+        bool mayMissTakeOver = image.ClusterId != clusterId; // The metadata are still those of the lost cluster.
+        return (mayMissTakeOver || RecoveryGaps.CountRecoveries(image.NextProducerId) > 0) && view.Epochs.Starts.Any(BeginsWithJump);
+
+        bool BeginsWithJump(EpochStart epoch) =>
+            epoch.Epoch.Value >= RecoveryGaps.Epochs && ShownOffsets.IsJump(view.HighWatermark - epoch.Start);
     }
 }

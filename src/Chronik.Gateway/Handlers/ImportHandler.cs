@@ -33,7 +33,10 @@ internal sealed class ImportHandler(GatewayServices services) : ApiHandler<Impor
     {
         (Partition? partition, KafkaError error) = Services.Node.FindLocalPartition(asked.Topic, asked.Partition);
         if (partition is null) return Refused(error);
-        if (PartitionImport.FindRefusal(partition.View, asked.Source) is { } unfit) return Refused(unfit.Error, unfit.Message);
+        if (PartitionImport.FindRefusal(partition.View, asked.Source, Services.Node.Metadata, Services.Node.ClusterId) is { } unfit)
+            return Refused(unfit.Error, unfit.Message);
+        if (PartitionImport.AdoptEpoch(partition, asked.SourceEpoch, Services.Node.Metadata.Level) is { } election)
+            return Refused(election.Error, election.Message);
 
         KafkaOffset logStart = new(asked.LogStartOffset);
         using ImportedBatches imported = new(Services.Buffers, new KafkaOffset(asked.EndOffset));

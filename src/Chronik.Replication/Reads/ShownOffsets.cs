@@ -46,6 +46,8 @@ internal static class ShownOffsets
         return kept;
     }
 
+    public static bool IsJump(long offsets) => offsets > 0 && offsets % RecoveryGaps.Offsets == 0;
+
     private static KafkaOffset? BeforeJump(PartitionView view, KafkaOffset limit) =>
         BeforeJump(new WholeLog(view.LogStartOffset, view.Log, view.Remote, view.Epochs), limit);
 
@@ -84,8 +86,6 @@ internal static class ShownOffsets
             if (epoch.Start > range.First && IsJump(end - epoch.Start)) return epoch.Start;
         return IsJump(end - range.First) ? range.First : null;
     }
-
-    private static bool IsJump(long offsets) => offsets > 0 && offsets % RecoveryGaps.Offsets == 0;
 
     private readonly record struct WholeLog(KafkaOffset Start, PartitionLog Local, RemoteLog Remote, EpochHistory Epochs);
 }

@@ -15,7 +15,9 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
     /// <summary>Gives all later elections terms above those of the cluster that a restored topic comes from.</summary>
     public void AdoptTerm()
     {
-        Term used = new(group.Config.RestoredEpoch);
+        TopicConfig config = group.Config;
+        bool mayMissRaise = config.RestoredEpoch > 0 && (config.ImportSource is not null || config.ImportedEnds.Length > 0);
+        Term used = new(config.RestoredEpoch + (mayMissRaise ? EpochRaise.EpochsMax : 0L));
         if (used > group.Core.Term) raft.Step(RaftInput.AdoptTerm(used));
     }
 

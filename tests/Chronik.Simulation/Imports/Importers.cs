@@ -22,6 +22,7 @@ internal sealed class Importers : IWorkload
     private readonly ImportChecker _check;
     private readonly long _sourceGrowsFor; // Often longer than the run, so that a restore or a take-over meets an unfinished import.
     private readonly long?[] _ends = new long?[2]; // Where each importer believes that the copy ends; null if it must ask.
+    private int _sourceEpoch;
     private bool _mayFinish;
     private bool _stopped;
 
@@ -59,10 +60,18 @@ internal sealed class Importers : IWorkload
     private void Continue()
     {
         if (IsFinished) return;
+        // Some raises of the epoch are larger than that of a recovery.
+        if (!_stopped && _random.Chance(0.04)) _sourceEpoch += _random.Chance(0.5) ? 7 : _random.Next(3 * RecoveryGaps.Epochs);
         for (int importer = 0; importer < _ends.Length; importer++) Send(importer);
         if (!_mayFinish) return;
-        MetadataCommand finish = Operator.Setting(ConfigResource.OfTopic(Topics.Imported), ImportConfigs.Source, null);
-        _sim.AtLeader(0, _random, controller => controller.Commands.Submit(finish));
+        _sim.AtLeader(0, _random, controller => controller.Commands.Submit(FinishAt(controller.Metadata!.Image.Level)));
+    }
+
+    private IncrementalAlterConfigs FinishAt(int level)
+    {
+        List<ConfigChange> changes = [new(ImportConfigs.Source, ConfigOperation.Delete, null)];
+        if (level >= FeatureLevel.ImportNotes) changes.Add(new(ImportConfigs.Ends, ConfigOperation.Set, $"{_source.End}"));
+        return new([new ConfigAlteration(ConfigResource.OfTopic(Topics.Imported), changes)]);
     }
 
     private void Send(int importer)
@@ -76,7 +85,9 @@ internal sealed class Importers : IWorkload
         _sim.AtLeader(_group.Index, _random, host => host.Node.Services!.Tasks.Run(async () =>
         {
             if (host.HasEnded) return;
-            BatchRefusal? refusal = FindRefusal(host) ?? await AppendAsync(host, [.. batches.SelectMany(batch => batch)], from, start);
+            BatchRefusal? refusal = FindRefusal(host)
+                ?? PartitionImport.AdoptEpoch(host.Partition, _sourceEpoch, host.Node.Metadata.Followed.Level)
+                ?? await AppendAsync(host, [.. batches.SelectMany(batch => batch)], from, start);
             if (host.HasEnded) return;
             if (_sim.Trace.IsOn) host.Line($"imports {from} to {to}, with the start {start}: {refusal?.Message ?? "done"}");
             if (refusal is null) Appended(host, from, to, start);
@@ -87,7 +98,8 @@ internal sealed class Importers : IWorkload
 
     private BatchRefusal? FindRefusal(ReplicaHost host)
     {
-        BatchRefusal? refusal = PartitionImport.FindRefusal(host.View, SourceLog.Id);
+        BatchRefusal? refusal =
+            PartitionImport.FindRefusal(host.View, SourceLog.Id, host.Node.Metadata.Followed, host.Node.Storage!.Identity.ClusterId);
         if (refusal?.Error != KafkaError.PolicyViolation || host.View.Config.ImportSource is null) return refusal;
         _check.Stopped(refusal.Message);
         _sim.Used.Add(Feature.StoppedImports);

@@ -165,6 +165,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers, IWatchedActor
             case DeleteRecords delete:
                 Delete(delete, Sender);
                 break;
+            case RaiseEpoch raise:
+                _replica.RaiseEpoch(raise.Above);
+                break;
             case ShareRequest shareRequest:
                 _replica.HandleShareInput(shareRequest.Input);
                 break;
