@@ -114,6 +114,9 @@ public sealed record LogOptions
     /// <summary>Whether the age of a segment counts from its creation, and not by the times of its records.</summary>
     internal bool RollsByClock { get; init; }
 
+    /// <summary>The retention by time, which <see cref="RollsByClock"/> must not delay much; null without one.</summary>
+    internal long? ExpiresAfterMs { get; init; }
+
     /// <summary>Bytes between two entries of a segment's index (index.interval.bytes).</summary>
     public int IndexIntervalBytes { get; init; } = 4096;
 }

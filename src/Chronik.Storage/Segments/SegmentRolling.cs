@@ -5,6 +5,9 @@ namespace Chronik.Storage;
 /// <summary>Decides when a log starts a new segment.</summary>
 internal static class SegmentRolling
 {
+    /// <summary>A log that rolls by the clock spreads its retention time over at most about so many segments.</summary>
+    private const int SegmentsInRetention = 20;
+
     /// <summary>How many of the batches fit; always at least one.</summary>
     public static int CountThatFit(Segment segment, ReadOnlySpan<BufferSlice> batches, LogOptions options, long nowMs)
     {
@@ -26,6 +29,7 @@ internal static class SegmentRolling
         Invariant.Require(BatchHeader.TryRead(batch.Span, out BatchHeader header));
         // A jump begins a new segment. Retention keeps a jump longer than the records before it, so it must not share their file.
         if (options.RollsAtJump && header.LastOffset + 1 - header.BaseOffset >= RecoveryGaps.Offsets) return false;
+        if (options.RollsByClock && WouldDelayExpiry(firstTimestamp, header.MaxTimestamp, options, nowMs)) return false;
         long spanMs = firstTimestamp >= 0 && !options.RollsByClock ? header.MaxTimestamp - firstTimestamp : nowMs - segment.CreatedMs;
         return (spanMs <= options.SegmentMs || bytes < options.AgesFromBytes)
             && bytes + batch.Length <= options.SegmentBytes
@@ -45,5 +49,12 @@ internal static class SegmentRolling
                 throw new InvariantViolationException($"cannot append to partition {partitionId}: this is no batch at offset {next}");
             next = header.LastOffset + 1;
         }
+    }
+
+    /// <summary>True if a batch would keep the segment's first records much longer. One that has expired itself keeps nothing.</summary>
+    private static bool WouldDelayExpiry(long firstTimestamp, long batchTimestamp, LogOptions options, long nowMs)
+    {
+        if (options.ExpiresAfterMs is not { } retentionMs || firstTimestamp < 0 || batchTimestamp < nowMs - retentionMs) return false;
+        return batchTimestamp - firstTimestamp > Math.Max(options.SegmentMs, retentionMs / SegmentsInRetention);
     }
 }
