@@ -47,6 +47,8 @@ public readonly record struct RecordBatchInfo(long MaxTimestamp, int MaxTimestam
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class RecordBatchValidator
 {
+    private const string WrongDelta = "has the offset delta";
+
     private static RecordBatchInfo NoRecords => new(MaxTimestamp: -1, MaxTimestampDelta: 0, FirstNullKey: -1, BadRecord: -1);
 
     /// <param name="info">Partly filled when the result is an error.</param>
@@ -78,8 +80,13 @@ public static class RecordBatchValidator
         RecordBatchInfo info = NoRecords;
         ValidateRecords(batch, rules, ref info, out string? message);
         maxTimestamp = batch.IsLogAppendTime ? batch.MaxTimestamp : info.MaxTimestamp;
-        return message;
+        return message?.Contains(WrongDelta, StringComparison.Ordinal) == true ? $"{message}. {ExplainWrongDelta(batch)}" : message;
     }
+
+    // Kafka does not always check the deltas. Here, compaction, queues and key indexes need one offset for each record.
+    private static string ExplainWrongDelta(RecordBatchView batch) =>
+        "Its producer has numbered the records wrongly, so they have no offsets of their own. Once no group needs them, delete the "
+        + $"source's records before offset {batch.NextOffset}, and run again. Or copy the topic with MirrorMaker, which gives new offsets";
 
     private static KafkaError ValidateRecords(
         RecordBatchView batch, in RecordBatchRules rules, ref RecordBatchInfo info, out string? message)
@@ -197,7 +204,7 @@ public static class RecordBatchValidator
             WalkedRecord record = walker.Next();
             if (record.OffsetDelta <= previousDelta || record.OffsetDelta > index + removedRecords)
             {
-                message = $"record {index} has the offset delta {record.OffsetDelta}";
+                message = $"record {index} {WrongDelta} {record.OffsetDelta}";
                 return KafkaError.InvalidRecord;
             }
 
