@@ -117,6 +117,14 @@ groups:
           summary: '{{ $labels.instance }} has found damaged or unreadable records on its disk'
           runbook: docs/troubleshooting.md#a-replica-is-damaged-and-stays
 
+      - alert: ChronikImporterGone
+        expr: chronik_import_abandoned_partitions > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: '{{ $labels.instance }} leads {{ $value }} partitions of unfinished copies that no importer keeps current'
+          runbook: docs/troubleshooting.md#an-importer-is-gone
+
       - alert: ChronikRecordsSetAside
         expr: chronik_storage_aside_bytes > 0
         labels: {severity: ticket}

@@ -366,6 +366,10 @@ public sealed class ChronikNode : IBrokerNode
 
     internal Task<List<BlockedSender>> FindBlockedSendersAsync() => BlockedSenders.FindAsync(_parts.Partitions, _parts.Node.Meters);
 
+    /// <summary>The topics of which this node leads a partition whose importer is gone.</summary>
+    internal IEnumerable<string> FindAbandonedCopies(long now) =>
+        AbandonedCopies.Among(_parts.Partitions.All, now).Select(partition => partition.Name.Topic).Distinct();
+
     /// <summary>Null when this node does not lead the partition.</summary>
     public LedPartition? DescribeLed(PartitionId group) => new LedPartitions(_parts.Partitions).Describe(group);
 

@@ -37,6 +37,10 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
                 Logs = await Task.Run(() => ClusterLogs.OfNode(_node, request.Topics, request.After ?? "")).ConfigureAwait(false),
             },
             NodeRequest.Blocked => new NodeAnswer { Blocked = await BlockedList.OfNodeAsync(_node).ConfigureAwait(false) },
+            NodeRequest.AbandonedCopies => new NodeAnswer
+            {
+                AbandonedCopies = [.. _node.FindAbandonedCopies(Stopwatch.GetTimestamp()).Take(ImportProblems.TopicsMax)],
+            },
             NodeRequest.Clients => new NodeAnswer
             {
                 Clients = await Task.Run(() => ClusterClients.OfNode(_node.Id, host.GatewayMetrics.ClientTable.Report(), request, most))

@@ -81,6 +81,9 @@ public sealed class Partition
     /// <summary>True once a client or a coordinator has asked to delete records here.</summary>
     internal bool IsTrimmed { get; private set; }
 
+    /// <summary>The timestamp of an importer's last request, or of this leader's beginning if that is later.</summary>
+    internal long ImporterSeenAt { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = Stopwatch.GetTimestamp();
+
     public FetchWaiters Waiters { get; } = new();
 
     /// <summary>True once the replica's actor has stopped. It answers nothing after that, and its view stays as it is.</summary>
@@ -175,6 +178,8 @@ public sealed class Partition
         throw new AskTimeoutException($"{Name} has stopped on this node");
     }
 
+    internal void NoteImporter() => ImporterSeenAt = Stopwatch.GetTimestamp();
+
     /// <summary>The replica's actor calls this after its last answer.</summary>
     internal void OnStopped() => _stopped.SetResult();
 
@@ -191,6 +196,7 @@ public sealed class Partition
     internal void Publish(PartitionView view)
     {
         PartitionView before = _view;
+        if (view.IsLeader && !before.IsLeader) NoteImporter(); // The importer needs time to find the new leader.
         _view = view;
         bool hasNewState = view.IsLeader != before.IsLeader || view.Failure != before.Failure || view.IsAhead != before.IsAhead;
         if (hasNewState) Waiters.WakeAll(view.HighWatermark);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Chronik.Model;
 using Chronik.Replication;
@@ -108,6 +109,9 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
         _meter.CreateObservableGauge(
             "chronik.partition.recovering", () => partitions.All.Count(partition => partition.View.IsRecovering), "{partition}",
             "Replicas on this node that lost their data and are being restored. They do not vote and are not in sync.");
+        _meter.CreateObservableGauge(
+            "chronik.import.abandoned.partitions", () => AbandonedCopies.Among(partitions.All, Stopwatch.GetTimestamp()).Count(),
+            "{partition}", "Partitions of unfinished copies that this node leads, and that no importer has followed for a minute.");
         _meter.CreateObservableGauge(
             "chronik.partition.producers", () => Volatile.Read(ref _producers), "{producer}",
             "Idempotent producers whose sequence numbers this node remembers.");

@@ -13,6 +13,7 @@ internal sealed record NodeRequest
     public const string Heard = "heard";
     public const string Logs = "logs";
     public const string Blocked = "blocked";
+    public const string AbandonedCopies = "abandoned-copies";
     public const string Clients = "clients";
     public const string Rates = "rates";
     public const string Tunnel = "relay";
@@ -83,6 +84,9 @@ internal sealed record NodeAnswer
     public LogList? Logs { get; init; }
 
     public BlockedList? Blocked { get; init; }
+
+    /// <summary>The names of topics.</summary>
+    public IReadOnlyList<string>? AbandonedCopies { get; init; }
 
     public ClientList? Clients { get; init; }
 

@@ -49,6 +49,8 @@ internal static class MetricTable
         ["chronik.wal.throttle.time"] = ("tests/Chronik.Unit.Tests/Storage/WalThrottleTests.cs", "chronik.wal.throttle.time"),
         ["chronik.partition.damage.found"] = ("tests/Chronik.Server.Tests/LostSectorTests.cs", "chronik_partition_damage_found_total"),
         ["chronik.partition.damaged"] = ("tests/Chronik.Server.Tests/LostSectorTests.cs", "chronik_partition_damaged"),
+        ["chronik.import.abandoned.partitions"] =
+            ("tests/Chronik.Server.Tests/Problems/ImportProblemTests.cs", "chronik_import_abandoned_partitions"),
         ["chronik.partition.recovering"] = ("tests/Chronik.Broker.Tests/Cluster/IsrTests.cs", "chronik.partition.recovering"),
         ["chronik.client.byte.rate"] = ("tests/Chronik.Gateway.Tests/QuotaTests.cs", "\"chronik.client.byte.rate\""),
         ["chronik.client.request.time"] = ("tests/Chronik.Gateway.Tests/QuotaTests.cs", "\"chronik.client.request.time\""),

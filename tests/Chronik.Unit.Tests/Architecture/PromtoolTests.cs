@@ -17,6 +17,7 @@ public sealed class PromtoolTests
     [InlineData("queue-alerts.yaml")]
     [InlineData("group-alerts.yaml")]
     [InlineData("wal-alerts.yaml")]
+    [InlineData("import-alerts.yaml")]
     [InlineData("client-alerts.yaml")]
     [InlineData("leader-alerts.yaml")]
     [InlineData("unfit-alerts.yaml")]

@@ -19,6 +19,7 @@ internal sealed class FailureWatches(ConsoleApi api)
     private static readonly ListQuery NoRows = new(Filter: "", Order: "name", Offset: 0, Limit: 0);
 
     private readonly CachedValue<BlockedList> _blocked = new(() => BlockedList.CollectAsync(api.Node), CacheAge);
+    private readonly CachedValue<string[]> _abandonedCopies = new(() => ImportProblems.CollectAsync(api.Node), CacheAge);
     private readonly Dictionary<Security.Client, Watch> _watches = [];
 
     /// <summary>The list of problems. Waits up to 3 s for fresh figures.</summary>
@@ -28,10 +29,12 @@ internal sealed class FailureWatches(ConsoleApi api)
         Task<(DropWarning[] Rows, bool IsIncomplete)> drops = InTimeAsync(api.View.Groups.DropsAsync(caller.Sees), ([], true));
         Task<GroupPage?> groups = InTimeAsync<GroupPage?>(api.View.Groups.PageAsync(NoRows, topic: null, caller.Sees)!, late: null);
         Task<IReadOnlyList<Problem>?> ofCluster = InTimeAsync(ProblemsOfClusterAsync(caller), late: null);
-        bool isIncomplete = (await drops).IsIncomplete || await groups is null || await ofCluster is null;
+        Task<string[]?> copies = InTimeAsync<string[]?>(_abandonedCopies.GetAsync()!, late: null);
+        bool isIncomplete = (await drops).IsIncomplete || await groups is null || await ofCluster is null || await copies is null;
+        IEnumerable<Problem> ofImports = ImportProblems.Of(await copies ?? [], caller.SeesTopic);
         GroupAttention? attention = (await groups)?.Attention;
         FailureReport report = (await seen).Report((await drops).Rows, isIncomplete);
-        return report.With([.. await ofCluster ?? [], .. GroupProblems.Of(attention)]) with
+        return report.With([.. await ofCluster ?? [], .. ofImports, .. GroupProblems.Of(attention)]) with
         {
             More = report.More + (attention is null ? 0 : attention.Total - attention.Worst.Count),
         };
