@@ -33,10 +33,10 @@ public sealed class ImportProblemTests
         await FailureTests.RunAsync(source[1], "topic create orders -p 1");
         await FailureTests.RunAsync(source[1], "produce orders", "one");
         TopicPartition name = new("orders", 0);
-        await ImportUntilAsync(() => Task.FromResult(host.Node.Find(name)?.View.HighWatermark.Value == 1));
+        await ImportUntilAsync(() => Task.FromResult(host.Node!.Find(name)?.View.HighWatermark.Value == 1));
         Assert.True(await CountsAsync(0));
 
-        Partition copy = host.Node.Find(name)!;
+        Partition copy = host.Node!.Find(name)!;
         await Eventually.TrueAsync(async () =>
         {
             copy.ImporterSeenAt -= 120 * Stopwatch.Frequency; // Again, if the importer's last request was still on its way.

@@ -1,4 +1,3 @@
-using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Replication.Tests;

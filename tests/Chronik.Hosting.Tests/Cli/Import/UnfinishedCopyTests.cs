@@ -1,4 +1,3 @@
-using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
