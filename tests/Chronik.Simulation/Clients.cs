@@ -111,14 +111,29 @@ internal sealed class Clients(Simulation sim, SimRandom random)
         if (Someone(0) is { } replica) replica.Node.Do(() => replica.Commands.Submit(command));
     }
 
+    /// <summary>Every other topic is an unfinished copy, if the level allows a restart.</summary>
+    private NewTopic NextTopic()
+    {
+        bool isCopy = _topics % 2 == 0 && sim.Leader(0)?.Metadata?.Image.Level >= FeatureLevel.ImportRestarts;
+        NewTopic topic = new() { Name = $"topic{_topics++}", PartitionCount = 1 + random.Next(4), ReplicationFactor = 1 };
+        return isCopy ? topic with { Configs = [new(ImportConfigs.Source, "elsewhere")] } : topic;
+    }
+
+    private MetadataCommand? RestartOf(string name)
+    {
+        TopicImage? topic = sim.Leader(0)?.Metadata?.Image.Topics.GetValueOrDefault(name);
+        if (topic is null || ImportConfigs.SourceOf(topic.Configs) is null) return null;
+        sim.Used.Add(Feature.RestartedImports);
+        return new RestartImport(name, topic.Id);
+    }
+
     private MetadataCommand NextCommand()
     {
         string topic = $"topic{random.Next(_topics + 1)}";
         return random.Next(6) switch
         {
-            0 or 1 => new CreateTopics(
-                [new NewTopic { Name = $"topic{_topics++}", PartitionCount = 1 + random.Next(4), ReplicationFactor = 1 }]),
-            2 => new DeleteTopics([TopicReference.ByName(topic)]),
+            0 or 1 => new CreateTopics([NextTopic()]),
+            2 => RestartOf(topic) ?? new DeleteTopics([TopicReference.ByName(topic)]),
             3 => new CreatePartitions([new MorePartitions(topic, 1 + random.Next(8))]),
             4 => new IncrementalAlterConfigs([new ConfigAlteration(
                 ConfigResource.OfTopic(topic),

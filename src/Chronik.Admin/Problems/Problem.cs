@@ -49,6 +49,7 @@ internal static class ProblemKinds
     public const string UnreachableAddress = "unreachable-address";
     public const string TopicsAtRisk = "topics-at-risk";
     public const string Backup = "backup";
+    public const string AbandonedImport = "abandoned-import";
     public const string BlockedDelivery = "blocked-delivery";
     public const string DroppedRecords = "dropped-records";
     public const string DeadLetters = "dead-letters";

@@ -25,11 +25,7 @@ internal static class EpochRaise
     {
         RaftCore core = group.Core;
         if (above.Value <= core.Term.Value || !core.HasCommittedInTerm || core.IsTransferring || !lease.IsValid) return;
-        Term term = new((long)above.Value + Margin);
-        raft.Step(RaftInput.AdoptTerm(term));
-
-        // The leader hands over to itself, or the voters would first wait for its lease to end. The core ignores messages from itself.
-        raft.Step(RaftInput.Receive(new RaftMessage { Kind = MessageKind.TimeoutNow, From = NodeId.None, To = group.Self, Term = term }));
+        raft.Step(RaftInput.SkipTerms(new Term((long)above.Value + Margin)));
     }
 
     /// <summary>

@@ -66,6 +66,9 @@ public sealed class WorldTests(ITestOutputHelper output)
         RequireSeedWith(Feature.StoppedImports, run => run is { HasImport: true, Store.LosesAllAtOnce: true });
 
     [Fact]
+    public void A_default_seed_begins_a_copy_again() => RequireSeedWith(Feature.RestartedImports, run => run.CommandEvery > 0);
+
+    [Fact]
     public void A_default_seed_takes_the_store_over() =>
         RequireSeedWith(Feature.StoreTakenOver, run => run is { HasStandby: true, Store.LosesAllAtOnce: false });
 

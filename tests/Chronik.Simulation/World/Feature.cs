@@ -55,4 +55,7 @@ internal enum Feature
 
     // A replica has started with a saved key index.
     SavedIndex,
+
+    // An operator has asked for an unfinished copy to begin again.
+    RestartedImports,
 }

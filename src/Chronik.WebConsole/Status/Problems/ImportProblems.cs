@@ -8,8 +8,6 @@ namespace Chronik.WebConsole;
 /// <summary>The problem of unfinished copies whose importer is gone. All such topics share one entry.</summary>
 internal static class ImportProblems
 {
-    public const string Kind = "abandoned-import";
-
     /// <summary>So many of the longest names fit into <see cref="NodeAnswer.BytesMax"/>.</summary>
     public const int TopicsMax = 2_000;
 
@@ -30,7 +28,7 @@ internal static class ImportProblems
         if (topics.Length == 0) yield break;
         string names = Words.FirstFew(topics);
         string what = $"The import of {names} is unfinished, and no importer has followed it for over a minute.";
-        yield return new(Kind, $"topic {names}", Problem.Warn, what, "chronik import status --from SOURCE")
+        yield return new(ProblemKinds.AbandonedImport, $"topic {names}", Problem.Warn, what, "chronik import status --from SOURCE")
         {
             Clients = "Consumers here miss the source's new records, and producers are refused.",
             Advice = "Start `chronik import run` again. This command shows the lag, and why a topic has stopped:",
