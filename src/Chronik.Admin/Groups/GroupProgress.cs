@@ -1,3 +1,4 @@
+using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 
@@ -12,6 +13,9 @@ internal sealed class GroupProgress
 
     /// <summary>The committed offsets. For a share group: the first record that is not finished.</summary>
     public Dictionary<TopicPartition, long> Committed { get; } = [];
+
+    /// <summary>For a share group: the partitions whose leaders have not told their offsets, and why.</summary>
+    public Dictionary<TopicPartition, KafkaError> Failures { get; } = [];
 
     /// <summary>The topics in which the group has offsets.</summary>
     public IEnumerable<string> Topics => Committed.Keys.Concat(_shareLags.Keys).Select(one => one.Topic).Distinct();
@@ -52,6 +56,7 @@ internal sealed class GroupProgress
             {
                 TopicPartition partition = new(topic.TopicName, one.PartitionIndex);
                 if (one is { ErrorCode: 0, StartOffset: >= 0 }) progress.Committed[partition] = one.StartOffset;
+                if (one.ErrorCode != 0) progress.Failures[partition] = Refusal.OfLeader(one.ErrorCode);
                 progress._shareLags[partition] = one is { ErrorCode: 0, Lag: >= 0 } ? one.Lag : null;
                 progress._jobs[partition] = JobCounts.Of(one);
                 if (BlockingJob.Of(one) is { } blocking) progress._blocking[partition] = blocking;

@@ -23,6 +23,9 @@ internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<Res
     /// <summary>The texts that are committed with the offsets.</summary>
     public Dictionary<TopicPartition, string> Metadata { private get; init; } = [];
 
+    /// <summary>The id of a topic that was just replaced. A share group's coordinator may not know that yet.</summary>
+    public Guid? ReplacedTopic { private get; init; }
+
     /// <param name="topics">None for all topics in which the group has offsets.</param>
     /// <param name="partitions">None for all partitions.</param>
     /// <exception cref="ClientException">The group has members, or the position does not exist.</exception>
@@ -83,8 +86,14 @@ internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<Res
                 request.Topics[^1].Partitions.Add(new() { PartitionIndex = row.Partition, StartOffset = row.To });
         }
 
-        return cluster.AskCoordinatorAsync(Group, request, AlterSharesVersion, answer => answer.Responses
-            .SelectMany(topic => topic.Partitions).Select(partition => partition.ErrorCode)
-            .Prepend(answer.ErrorCode).FirstOrDefault(code => code != 0));
+        return cluster.AskCoordinatorAsync(Group, request, AlterSharesVersion, answer =>
+            answer.Responses.Exists(topic => topic.TopicId == ReplacedTopic) ? (short)KafkaError.LeaderNotAvailable : FirstErrorOf(answer));
+
+        short FirstErrorOf(AlterShareGroupOffsetsResponse answer)
+        {
+            short error = answer.Responses.SelectMany(topic => topic.Partitions).Select(partition => partition.ErrorCode)
+                .Prepend(answer.ErrorCode).FirstOrDefault(code => code != 0);
+            return ReplacedTopic is null ? error : (short)Refusal.OfLeader(error); // Leaders may not know the new topic yet either.
+        }
     }
 }

@@ -7,13 +7,19 @@ namespace Chronik.Admin;
 internal sealed record GroupPosition(GroupEntry Group, TopicPartition Partition, long Offset)
 {
     /// <summary>The positions of all groups of a cluster in some topics, sorted by group.</summary>
-    /// <param name="refused">Is told of each group whose offsets the user may not read; null to leave those out without a word.</param>
+    /// <param name="refused">Is told of each group whose offsets are refused, or are not all known at the moment.</param>
     public static async Task<IReadOnlyList<GroupPosition>> ListAsync(
-        KafkaCluster cluster, IEnumerable<string> topics, Action<string, KafkaError>? refused = null)
+        KafkaCluster cluster, IEnumerable<string> topics, Action<string, KafkaError> refused)
     {
         HashSet<string> wanted = [.. topics];
         GroupEntry[] groups = [.. (await GroupListing.ListAsync(cluster)).DistinctBy(entry => entry.Group)];
-        Dictionary<string, GroupProgress> progress = await GroupListing.ProgressAsync(cluster, groups, refused ?? ((_, _) => { }));
+        Dictionary<string, GroupProgress> progress = await GroupListing.ProgressAsync(cluster, groups, refused);
+        foreach ((string group, GroupProgress own) in progress)
+        {
+            KafkaError error = own.Failures.FirstOrDefault(one => wanted.Contains(one.Key.Topic)).Value;
+            if (error != KafkaError.None) refused(group, error);
+        }
+
         return
         [
             .. from entry in groups

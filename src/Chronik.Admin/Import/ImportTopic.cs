@@ -31,7 +31,7 @@ internal sealed class DescribedTopic(MetadataResponse.MetadataResponseTopic meta
         && (NumberOf(TopicConfigs.RetentionMs) >= 0 || NumberOf(TopicConfigs.RetentionBytes) >= 0);
 
     /// <summary>The source's ends at <c>import finish</c>, by partition; empty if they are unknown.</summary>
-    public long[] ImportedEnds { get; } = ImportConfigs.ParseEnds(settings.GetValueOrDefault(ImportConfigs.Ends, ""));
+    public long[] ImportedEnds { get; } = ImportConfigs.ParseNumbers(settings.GetValueOrDefault(ImportConfigs.Ends, ""));
 
     /// <summary>0 if the cluster has no such setting.</summary>
     public long NumberOf(string key) => long.TryParse(ValueOf(key), CultureInfo.InvariantCulture, out long number) ? number : 0;

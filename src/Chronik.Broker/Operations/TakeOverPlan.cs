@@ -75,7 +75,7 @@ internal sealed class TakeOverPlan
     public TakeOverGaps GapsOf(PartitionId partitionId)
     {
         if (Image.TopicsById.GetValueOrDefault(partitionId.Topic) is not { } topic) return new(Recoveries);
-        bool isImported = ImportConfigs.Names.Any(topic.Configs.ContainsKey);
+        bool isImported = ImportConfigs.IsImported(topic.Configs);
         return new(topic.RestoredEpoch > 0 ? Recoveries + 1 : Recoveries, isImported ? EpochRaise.EpochsMax : 0);
     }
 

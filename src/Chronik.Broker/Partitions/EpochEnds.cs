@@ -28,7 +28,7 @@ internal sealed class EpochEnds(int partition)
         if (config.ImportSource is not null) return new KafkaOffset(long.MaxValue);
         if (config.ImportedEnds.Length == 0) return null;
         if (_parsed is { } known && ReferenceEquals(known.Setting, config.ImportedEnds)) return known.End;
-        long[] ends = ImportConfigs.ParseEnds(config.ImportedEnds);
+        long[] ends = ImportConfigs.ParseNumbers(config.ImportedEnds);
         KafkaOffset? end = partition < ends.Length ? new KafkaOffset(ends[partition]) : null;
         _parsed = new ParsedEnd(config.ImportedEnds, end);
         return end;

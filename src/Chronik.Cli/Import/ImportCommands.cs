@@ -28,6 +28,8 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
         return await new CopyVerification(clusters, topic, progress.Add).RunAsync();
     }
 
+    private static string ProblemOf(ImportStatus status) => $"{status.Topic.Name}: {status.Problem}";
+
     private static Option<bool> NoVerify(string description) => new("--no-verify") { Description = description };
 
     private static VerifyTopic? VerifierOf(Session session, ImportClusters clusters, Option<bool> noVerify) =>
@@ -88,7 +90,7 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
             foreach (string change in await SourceChanges.FindAsync(clusters, all.Select(one => one.Topic))) session.PrintNote(change);
             foreach (string warning in all.SelectMany(topic => topic.Warnings())) session.PrintNote(warning);
             await session.Terminal.Text.FlushAsync(session.Stop);
-            CommandException.ThrowIfAny([.. all.Where(one => one.Problem is not null).Select(one => $"{one.Topic.Name}: {one.Problem}")]);
+            CommandException.ThrowIfAny([.. all.Where(one => one.Problem is not null).Select(ProblemOf)]);
         });
     }
 
@@ -109,7 +111,9 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
             foreach (ImportStatus smaller in copied.Where(one => one.LacksPartitions))
                 session.PrintNote($"{smaller.Topic.Name}: the copy still lacks the partitions from {smaller.Partitions.Count} on");
             await session.Terminal.Text.FlushAsync(session.Stop);
-            CommandException.ThrowIfAny([.. results.SelectMany(one => one.Differences, (one, text) => $"{one.Topic}: {text}")]);
+            IEnumerable<string> refusals = all.Except(copied).Where(one => one.Problem is not null).Select(ProblemOf);
+            IEnumerable<string> differences = results.SelectMany(one => one.Differences, (one, text) => $"{one.Topic}: {text}");
+            CommandException.ThrowIfAny([.. differences, .. refusals]);
         });
     }
 
@@ -161,7 +165,7 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
             using (Progress progress = new(session.Terminal, isWanted: true))
                 kept = await new ImportRestart(clusters, name, progress.Add, session.PrintNote).RunAsync();
             string groups = Words.FirstFew(kept.Select(one => one.Group.Group).Distinct());
-            string waiting = groups.Length > 0 ? $" These groups keep their positions, and wait for it: {groups}." : "";
+            string waiting = groups.Length > 0 ? $" These groups keep their positions, and may start at once: {groups}." : "";
             session.PrintSuccess($"The copy of {name} is empty. `chronik import run` fills it again.{waiting}");
         });
     }

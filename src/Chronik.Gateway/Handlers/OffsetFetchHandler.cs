@@ -39,6 +39,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
 
         // A committed offset may lie in a jump that consumers do not see yet. Such an offset is lowered to the end that they see.
         await ShownCommits.ClampToShownEndsAsync(response, Services.Node).ConfigureAwait(false);
+        ShownCommits.DropForeignEpochs(response, Services.Node);
         return response;
     }
 

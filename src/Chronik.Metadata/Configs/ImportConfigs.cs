@@ -26,12 +26,12 @@ internal static class ImportConfigs
         new()
         {
             Name = ExactAt,
-            Type = ConfigType.Long,
-            Default = "0",
+            Type = ConfigType.List,
+            Default = "",
             Since = FeatureLevel.ImportNotes,
-            Check = ConfigValues.Range(0),
-            Doc = "When a compacted copy was last known to have all tombstones of its source, in milliseconds since 1970. "
-                + "`chronik import` sets it.",
+            Check = CheckNumbers,
+            Doc = "When a compacted copy was last known to have all tombstones of its source, in milliseconds since 1970, and the "
+                + "source's delete.retention.ms at that time. `chronik import` sets it.",
         },
         new()
         {
@@ -39,14 +39,17 @@ internal static class ImportConfigs
             Type = ConfigType.List,
             Default = "",
             Since = FeatureLevel.ImportNotes,
-            Check = value => ConfigValues.List(value).All(IsOffset) ? null : "must be offsets, separated by commas",
+            Check = CheckNumbers,
             Doc = "Where each partition of the source ended when `chronik import finish` opened the topic. `chronik import status` "
                 + "reports later records there. Up to these offsets, consumers may name the source's leader epochs.",
         },
     ];
 
-    /// <summary>The offsets of a value of <see cref="Ends"/>, by partition.</summary>
-    public static long[] ParseEnds(string value) => [.. ConfigValues.List(value).Select(ConfigValues.Long)];
+    /// <summary>The numbers in a value of <see cref="Ends"/> or <see cref="ExactAt"/>.</summary>
+    public static long[] ParseNumbers(string value) => [.. ConfigValues.List(value).Select(ConfigValues.Long)];
+
+    /// <summary>True for an unfinished copy, and for one that <c>import finish</c> has opened from level 8 on.</summary>
+    public static bool IsImported(IReadOnlyDictionary<string, string> configs) => configs.ContainsKey(Source) || configs.ContainsKey(Ends);
 
     /// <summary>Null unless the topic is being imported.</summary>
     public static string? SourceOf(IReadOnlyDictionary<string, string> configs) =>
@@ -67,5 +70,8 @@ internal static class ImportConfigs
         return hasVersions ? $"A topic with {TopicConfigs.KeyIndex}=versions cannot be imported." : null;
     }
 
-    private static bool IsOffset(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out _);
+    private static string? CheckNumbers(string value) =>
+        ConfigValues.List(value).All(text => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out _))
+            ? null
+            : "must be numbers from 0 on, separated by commas";
 }

@@ -10,7 +10,7 @@ public sealed class RestartImportTests
     public void The_new_copy_has_the_old_ones_places_and_settings_and_takes_its_offsets()
     {
         World world = World.Operable(brokers: 4);
-        TopicId first = world.Create("orders", 3, 3, AsCopy, ("retention.ms", "5"), (ImportConfigs.ExactAt, "7")).Id;
+        TopicId first = world.Create("orders", 3, 3, AsCopy, ("retention.ms", "5"), (ImportConfigs.ExactAt, "7,8")).Id;
         TopicImage before = world.Image.Topics["orders"];
 
         World.Granted(Restart(world, first));

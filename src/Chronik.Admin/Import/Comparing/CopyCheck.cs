@@ -31,16 +31,8 @@ internal static class CopyCheck
         await target.ImportAsync(copies, _ => default, (copy, found) => (copy.Start, copy.End) = (found.LogStartOffset, found.EndOffset));
         await ListSourceEndsAsync(source, copies);
         foreach (PartitionCopy copy in copies.Where(copy => copy.IsHealthy && copy.End > copy.SourceEnd))
-        {
-            copy.IsSourceTruncated = true;
             copy.Stop($"the source ends at offset {copy.SourceEnd}, and the copy at {copy.End}: the source was truncated. {Remedy}");
-        }
-
-        await CompareLastAsync(target, source, copies, copy => copy.End, (copy, offset) =>
-        {
-            copy.IsSourceTruncated = true;
-            copy.Stop(Replaced(offset));
-        });
+        await CompareLastAsync(target, source, copies, copy => copy.End, (copy, offset) => copy.Stop(Replaced(offset)));
         foreach (PartitionCopy copy in copies.Where(copy => copy.IsHealthy))
         {
             if (copy.End == 0) copy.EmptyAtMs = beganMs;

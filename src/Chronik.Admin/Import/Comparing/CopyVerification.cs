@@ -6,7 +6,10 @@ namespace Chronik.Admin;
 /// <param name="Differences">The first difference of each partition that has one.</param>
 internal sealed record VerifiedTopic(string Topic, long Records, IReadOnlyList<string> Differences);
 
-internal sealed record RecordDifference(long Offset, string Text);
+/// <param name="UnreadFrom">
+/// The first offset at which a reader of the copy has not seen the source's record. Null if the copy only keeps a key that is deleted.
+/// </param>
+internal sealed record RecordDifference(long? UnreadFrom, string Text);
 
 /// <summary>Compares all records of a topic at the offsets that both clusters have.</summary>
 /// <remarks>
@@ -36,8 +39,8 @@ internal sealed class CopyVerification(ImportClusters clusters, ImportStatus top
         if (differences.Count == 0 && topic.Problem is { } problem) differences.Add(problem);
         if (topic.Topic is { IsImporting: true, IsCompacted: true })
         {
-            if (differences.Count > 0) await ExactTime.TryWriteAsync(clusters, topic.Topic.Name, atMs: null);
-            else if (!_awaitsTombstone) await ExactTime.TryWriteAsync(clusters, topic.Topic.Name, beganMs);
+            if (differences.Count > 0) await ExactTime.TryWriteAsync(clusters, topic.Topic, atMs: null);
+            else if (!_awaitsTombstone) await ExactTime.TryWriteAsync(clusters, topic.Topic, beganMs);
         }
 
         return new VerifiedTopic(topic.Topic.Name, _records, differences);
@@ -91,17 +94,20 @@ internal sealed class CopyVerification(ImportClusters clusters, ImportStatus top
         Dictionary<ulong, RecordDigest> originals = await LastRecordsAsync(originalReader, keys);
         Dictionary<ulong, RecordDigest> copies = await LastRecordsAsync(copyReader, keys);
         long deletedTo = Math.Max(originalReader.DeletedTo, copyReader.DeletedTo);
+        RecordDifference? first = null;
         foreach (ulong key in keys)
         {
             (RecordDigest original, RecordDigest copy) = (originals.GetValueOrDefault(key), copies.GetValueOrDefault(key));
             _awaitsTombstone |= original.Offset >= range.End && original.Value == RecordDigest.Null && copy.Offset < original.Offset;
             if (Math.Max(original.Offset, copy.Offset) >= range.End) continue;
             (long atSource, long here) = (ValueOffset(original), ValueOffset(copy));
-            long offset = Math.Max(atSource, here);
-            if (atSource != here) return new(offset, $"a key's last value differs: see offset {offset}");
+            if (atSource == here) continue;
+            string text = $"a key's last value differs: see offset {Math.Max(atSource, here)}";
+            RecordDifference found = new(atSource < 0 ? null : atSource, text);
+            if (first is null || found.UnreadFrom < (first.UnreadFrom ?? long.MaxValue)) first = found;
         }
 
-        return null;
+        return first;
 
         long ValueOffset(RecordDigest last) => last.Value == RecordDigest.Null || last.Offset < deletedTo ? -1 : last.Offset;
     }

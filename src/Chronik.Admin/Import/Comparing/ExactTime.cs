@@ -1,4 +1,3 @@
-using System.Globalization;
 using Chronik.Client;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -17,22 +16,28 @@ internal static class ExactTime
     public static long NowMs => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
     /// <summary>0 if the copy has no such time.</summary>
-    public static long Of(ImportTopic topic) => topic.Copy?.NumberOf(ImportConfigs.ExactAt) ?? 0;
+    public static long Of(ImportTopic topic) => StoredOf(topic).AtMs;
 
-    /// <summary>True if a copy that was exact at that time cannot have missed a tombstone since.</summary>
-    public static bool IsRecent(ImportTopic topic, long atMs) => atMs > 0 && Math.Abs(NowMs - atMs) < RetentionOf(topic) / TrustedPart;
+    /// <summary>True if the copy cannot have missed a tombstone since its stored time.</summary>
+    /// <remarks>A retention that was raised since then does not count: the source may have removed a tombstone before.</remarks>
+    public static bool IsRecent(ImportTopic topic) => IsRecent(Of(topic), Math.Min(StoredOf(topic).RetentionMs, RetentionOf(topic)));
+
+    /// <summary>The same for a time that the importer has just seen.</summary>
+    public static bool IsRecent(ImportTopic topic, long atMs) => IsRecent(atMs, RetentionOf(topic));
 
     /// <summary>True if a later time is worth a change of the metadata.</summary>
-    public static bool IsWorthWriting(ImportTopic topic, long atMs) => atMs - Of(topic) > RetentionOf(topic) / RenewedPart;
+    public static bool IsWorthWriting(ImportTopic topic, long atMs) =>
+        atMs - Of(topic) > Math.Min(StoredOf(topic).RetentionMs, RetentionOf(topic)) / RenewedPart;
 
     /// <summary>Does nothing if the cluster's level or the user's permissions forbid it. Then the copy is compared each time.</summary>
     /// <param name="atMs">Null removes the time.</param>
-    public static async Task TryWriteAsync(ImportClusters clusters, string topic, long? atMs)
+    public static async Task TryWriteAsync(ImportClusters clusters, ImportTopic topic, long? atMs)
     {
         if (!clusters.TakesNotes) return;
         try
         {
-            await TopicSettings.AlterAsync(clusters.Target, topic, [(ImportConfigs.ExactAt, atMs?.ToString(CultureInfo.InvariantCulture))]);
+            string? value = atMs is null ? null : $"{atMs},{RetentionOf(topic)}";
+            await TopicSettings.AlterAsync(clusters.Target, topic.Name, [(ImportConfigs.ExactAt, value)]);
         }
         catch (ClientException e) when (e.Error != KafkaError.None && (atMs is not null || !e.Error.IsRetriable()))
         {
@@ -40,5 +45,10 @@ internal static class ExactTime
         }
     }
 
-    private static long RetentionOf(ImportTopic topic) => topic.Original?.NumberOf(TopicConfigs.DeleteRetentionMs) ?? 0;
+    private static bool IsRecent(long atMs, long retentionMs) => atMs > 0 && Math.Abs(NowMs - atMs) < retentionMs / TrustedPart;
+
+    private static (long AtMs, long RetentionMs) StoredOf(ImportTopic topic) =>
+        ImportConfigs.ParseNumbers(topic.Copy?.ValueOf(ImportConfigs.ExactAt) ?? "") is [var at, var retention] ? (at, retention) : default;
+
+    private static long RetentionOf(ImportTopic topic) => Math.Max(0, topic.Original?.NumberOf(TopicConfigs.DeleteRetentionMs) ?? 0);
 }

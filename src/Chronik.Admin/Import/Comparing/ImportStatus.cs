@@ -45,7 +45,7 @@ internal sealed record ImportStatus(ImportTopic Topic, IReadOnlyList<PartitionCo
 
     /// <summary>True for a compacted copy, unless it is known to have each tombstone of the source.</summary>
     public bool MayMissTombstone => Topic is { IsImporting: true, IsCompacted: true }
-        && (!ExactTime.IsRecent(Topic, ExactTime.Of(Topic)) || Partitions.Any(copy => copy.IsLastRecordGone));
+        && (!ExactTime.IsRecent(Topic) || Partitions.Any(copy => copy.IsLastRecordGone));
 
     /// <summary>The source's partitions that have an open transaction.</summary>
     public IEnumerable<PartitionCopy> Unstable => Partitions.Where(copy => copy.SourceStableEnd < copy.SourceEnd);

@@ -1,3 +1,4 @@
+using Chronik.Client;
 using Chronik.Model;
 
 namespace Chronik.Admin;
@@ -8,18 +9,35 @@ namespace Chronik.Admin;
 /// </summary>
 internal static class MissedRecords
 {
-    /// <summary>Stops each copy whose <see cref="PartitionCopy.Missed"/> offsets a group here needs.</summary>
+    private const string Consent = "on without those records: `chronik import run --skip-deleted`";
+
+    /// <summary>Stops each copy whose <see cref="PartitionCopy.Missed"/> offsets a group here needs, or may need.</summary>
+    /// <exception cref="ClientException">The groups' offsets are not all known at the moment.</exception>
     public static async Task StopIfNeededAsync(ImportClusters clusters, IReadOnlyList<PartitionCopy> copies)
     {
         if (copies.Count == 0) return;
-        ILookup<TopicPartition, GroupPosition> positions =
-            (await GroupPosition.ListAsync(clusters.Target, copies.Select(copy => copy.Name.Topic))).ToLookup(one => one.Partition);
+        ClientException? hidden = null;
+        IEnumerable<string> topics = copies.Select(copy => copy.Name.Topic);
+        IReadOnlyList<GroupPosition> all = await GroupPosition.ListAsync(clusters.Target, topics, OnRefusal);
+        ILookup<TopicPartition, GroupPosition> positions = all.ToLookup(one => one.Partition);
         foreach (PartitionCopy copy in copies)
         {
-            if (positions[copy.Name].MinBy(one => one.Offset) is not { } slowest || slowest.Offset >= copy.Missed!.Next) continue;
-            string reading = slowest.Offset < copy.End ? $"Let it read the copy up to offset {copy.End}. Then go" : "Go";
-            copy.Stop($"{copy.Missed}, and the group {slowest.Group.Group} is only at offset {slowest.Offset} here. "
-                + $"{reading} on without those records: `chronik import run --skip-deleted`");
+            if (positions[copy.Name].MinBy(one => one.Offset) is { } slowest && slowest.Offset < copy.Missed!.Next)
+            {
+                string reading = slowest.Offset < copy.End ? $"Let it read the copy up to offset {copy.End}. Then go" : "Go";
+                copy.Stop($"{copy.Missed}, and the group {slowest.Group.Group} is only at offset {slowest.Offset} here. "
+                    + $"{reading} {Consent}");
+            }
+            else if (hidden is not null && copy.End > 0) // An empty copy has no records that a group could lose by the skip.
+            {
+                copy.Stop($"{copy.Missed}, and a group may need them: {hidden.Message} Or go {Consent}");
+            }
+        }
+
+        void OnRefusal(string group, KafkaError error)
+        {
+            hidden = Refusal.Of(group, error, "this cluster does not show its offsets");
+            if (error.IsRetriable()) throw hidden;
         }
     }
 }

@@ -50,6 +50,7 @@ internal sealed class Importer(ImportClusters clusters, RunOptions options, IImp
     private readonly HashSet<Guid> _copyIds = [];
     private readonly Dictionary<string, Deadline> _missingUntil = [];
     private readonly TombstoneWatch _tombstones = new(clusters, observer.Note);
+    private Deadline _skipAt;
     private bool _hasAllRoutes;
     private bool _isGrowthRefused;
 
@@ -73,20 +74,18 @@ internal sealed class Importer(ImportClusters clusters, RunOptions options, IImp
                 changeBrokersAt = Deadline.In(MetadataDelay);
             }
 
-            if (problem is not null || !_hasAllRoutes || refreshAt.HasPassed || MissingRecords(lanes).Any())
+            if (problem is not null || !_hasAllRoutes || refreshAt.HasPassed)
             {
                 problem = await TryRefreshAsync(lanes) ?? problem;
                 refreshAt = Deadline.In(MetadataAge);
             }
 
             if (_active.Count == 0) return;
+            problem = await TrySkipMissedAsync([.. lanes.Copies.Where(copy => copy is { Missed: not null, StopReason: null })]) ?? problem;
             observer.Progressed(ProgressOf([.. lanes.Copies], rate.Bytes, problem));
             await Task.Delay(Tick, clusters.Stop);
         }
     }
-
-    private static IEnumerable<PartitionCopy> MissingRecords(CopyLanes lanes) =>
-        lanes.Copies.Where(copy => copy is { Missed: not null, StopReason: null });
 
     private ImportProgress ProgressOf(PartitionCopy[] copies, long bytes, string? problem)
     {
@@ -98,14 +97,27 @@ internal sealed class Importer(ImportClusters clusters, RunOptions options, IImp
         };
     }
 
-    private async Task SkipMissedAsync(PartitionCopy[] copies)
+    /// <summary>Returns a failure; null if there is none. It may take the whole timeout, so the other topics get a turn after it.</summary>
+    private async Task<string?> TrySkipMissedAsync(PartitionCopy[] copies)
     {
-        if (!options.SkipsDeleted) await MissedRecords.StopIfNeededAsync(clusters, copies);
+        if (!_skipAt.HasPassed) return null;
+        try
+        {
+            if (!options.SkipsDeleted) await MissedRecords.StopIfNeededAsync(clusters, copies);
+        }
+        catch (Exception e) when (e is ClientException or ConnectionLostException)
+        {
+            _skipAt = Deadline.In(MetadataDelay);
+            return $"{copies[0].Name}: it is unknown whether a group here needs what the source has deleted: {e.Message}";
+        }
+
         foreach (PartitionCopy copy in copies.Where(copy => copy.StopReason is null))
         {
             if (copy.Missed!.First > 0) observer.Note($"{copy.Name}: {copy.Missed}. The copy goes on after them");
             copy.Missed = null;
         }
+
+        return null;
     }
 
     /// <summary>Returns a failure; null if there is none. An import runs for days, so it outlasts any outage.</summary>
@@ -113,8 +125,6 @@ internal sealed class Importer(ImportClusters clusters, RunOptions options, IImp
     {
         try
         {
-            await SkipMissedAsync([.. MissingRecords(lanes)]);
-
             // Taken before the metadata, which may show the true cause: the import is finished, or the source's topic is a new one.
             ILookup<string, string> stops =
                 lanes.Copies.Where(copy => copy.StopReason is not null).ToLookup(copy => copy.Name.Topic, copy => copy.StopReason!);

@@ -47,9 +47,6 @@ internal sealed class PartitionCopy(ImportRoute route)
     /// <summary>While it is set, the lane leaves the partition alone, and <see cref="MissedRecords"/> decides.</summary>
     public MissedOffsets? Missed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>True if the source has replaced or lost records of the copy.</summary>
-    public bool IsSourceTruncated { get; set; }
-
     /// <summary>True if a check could not compare the copy's last record, because the source's compaction has removed it.</summary>
     public bool IsLastRecordGone { get; set; }
 

@@ -22,14 +22,15 @@ internal sealed class TombstoneWatch(ImportClusters clusters, Action<string> not
         // The source may have been truncated meanwhile, and only a comparison of all keys would show that.
         if (Array.FindAll(partitions, copy => copy.IsLastRecordGone) is [_, ..] unproven)
         {
-            await ExactTime.TryWriteAsync(clusters, topic.Name, atMs: null);
+            await ExactTime.TryWriteAsync(clusters, topic, atMs: null);
             foreach (PartitionCopy copy in unproven) (copy.IsLastRecordGone, copy.EmptyAtMs) = (false, 0);
             Doubt(topic.Name);
             return;
         }
 
-        long exactAtMs = Math.Max(ExactTime.Of(topic), partitions.Min(copy => copy.EmptyAtMs));
-        if (!ExactTime.IsRecent(topic, exactAtMs))
+        long emptyAtMs = partitions.Min(copy => copy.EmptyAtMs);
+        long exactAtMs = Math.Max(ExactTime.Of(topic), emptyAtMs);
+        if (!ExactTime.IsRecent(topic) && !ExactTime.IsRecent(topic, emptyAtMs))
         {
             if (exactAtMs > 0) Doubt(topic.Name);
             return;
@@ -37,7 +38,7 @@ internal sealed class TombstoneWatch(ImportClusters clusters, Action<string> not
 
         _doubted.Remove(topic.Name);
         exactAtMs = Math.Max(exactAtMs, partitions.Min(copy => copy.CaughtUpAtMs));
-        if (ExactTime.IsWorthWriting(topic, exactAtMs)) await ExactTime.TryWriteAsync(clusters, topic.Name, exactAtMs);
+        if (ExactTime.IsWorthWriting(topic, exactAtMs)) await ExactTime.TryWriteAsync(clusters, topic, exactAtMs);
 
         // From here on only the setting counts, because a comparison removes it when it finds a difference.
         foreach (PartitionCopy copy in partitions) copy.EmptyAtMs = 0;

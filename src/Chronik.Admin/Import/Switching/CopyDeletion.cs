@@ -17,7 +17,7 @@ internal static class CopyDeletion
                 await SettingsOwner.ReadTopicsAsync(cluster, topics, [ImportConfigs.Source], refused: (_, _) => { });
             string[] copies = [.. settings.Where(topic => topic.Value.Any(IsSource)).Select(topic => topic.Key)];
             if (copies.Length == 0) return [];
-            return (await GroupPosition.ListAsync(cluster, copies)).GroupBy(one => one.Partition.Topic, WarningOf);
+            return (await GroupPosition.ListAsync(cluster, copies, refused: (_, _) => { })).GroupBy(one => one.Partition.Topic, WarningOf);
         }
         catch (Exception e) when (e is ClientException or ConnectionLostException)
         {

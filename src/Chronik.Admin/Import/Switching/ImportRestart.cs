@@ -15,23 +15,24 @@ internal sealed class ImportRestart(ImportClusters clusters, string name, Action
     public async Task<IReadOnlyList<GroupPosition>> RunAsync()
     {
         await ClusterLevel.RequireAsync(clusters.Target, FeatureLevel.ImportRestarts, "a restart of an import");
-        ImportStatus status = (await ImportSurvey.ReadAsync(clusters, [name]))[0];
-        RequireUnfinishedCopy(status.Topic);
-        IReadOnlyList<GroupPosition> positions = await GroupPosition.ListAsync(clusters.Target, [name], (group, error) =>
-            throw Refusal.Of(group, error, "this cluster does not show the group's offsets, which a restart must check"));
+        ImportTopic topic = (await clusters.DescribeAsync([name]))[0];
+        RequireUnfinishedCopy(topic);
+        IReadOnlyList<GroupPosition> positions = await ListPositionsAsync();
         ILookup<TopicPartition, GroupPosition> byPartition = positions.ToLookup(one => one.Partition);
-        PartitionCopy[] read = [.. status.Partitions.Where(copy => byPartition.Contains(copy.Name))];
-        await FindEndsAsync(read);
-        foreach (PartitionCopy copy in read)
+        ImportStatus status = new(topic, await FindEndsAsync([.. topic.Routes.Where(route => byPartition.Contains(route.Name))]));
+        foreach (PartitionCopy copy in status.Partitions)
         {
             GroupPosition[] slowestFirst = [.. byPartition[copy.Name].OrderBy(one => one.Offset)];
             RequireNothingOnlyHere(copy, slowestFirst[0]);
-            if (copy.IsSourceTruncated) await RequireNoneBeyondTruncationAsync(status, copy, slowestFirst[^1]);
+            await RequireNothingReplacedAsync(status, copy, slowestFirst[^1]);
         }
 
-        GroupReset[] shares = [.. positions.Where(one => one.Group.IsShared).GroupBy(one => one.Group, ResetOf)];
-        await ReplaceAsync(status.Topic.Copy!.Id);
-        foreach (GroupReset reset in shares) await reset.ApplyAsync(clusters.Target);
+        if ((await ListPositionsAsync()).Except(positions).FirstOrDefault() is { } moved)
+            throw new ClientException($"{name}: the group {moved.Group.Group} has read on meanwhile. Stop its consumers first.");
+        GroupReset[] shares =
+            [.. positions.Where(one => one.Group.IsShared).GroupBy(one => one.Group.Group, (group, own) => ResetOf(group, own, topic))];
+        await ReplaceAsync(topic.Copy!.Id);
+        await ApplyAllAsync(shares);
         return positions;
     }
 
@@ -47,13 +48,36 @@ internal sealed class ImportRestart(ImportClusters clusters, string name, Action
         if (reason is not null) throw new ClientException($"{topic.Name}: {reason}");
     }
 
-    /// <summary>Asks as a consumer does, because a copy whose offsets have jumped refuses the importer's question.</summary>
-    private async Task FindEndsAsync(PartitionCopy[] copies)
+    /// <summary>A running consumer has read more than it has committed, so its position is unknown.</summary>
+    private async Task<IReadOnlyList<GroupPosition>> ListPositionsAsync()
     {
-        int[] numbers = [.. copies.Select(copy => copy.Name.Partition)];
+        IReadOnlyList<GroupPosition> positions = await GroupPosition.ListAsync(clusters.Target, [name], (group, error) =>
+            throw Refusal.Of(group, error, "this cluster does not show the group's offsets, which a restart must check"));
+        string running = Words.FirstFew(positions.Where(one => one.Group.HasMembers).Select(one => one.Group.Group).Distinct());
+        return running.Length == 0
+            ? positions
+            : throw new ClientException($"{name}: these groups read the copy: {running}. Stop their consumers until the restart is done.");
+    }
+
+    /// <summary>Asks as a consumer does, because a copy whose offsets have jumped refuses the importer's question.</summary>
+    private async Task<PartitionCopy[]> FindEndsAsync(ImportRoute[] routes)
+    {
+        int[] numbers = [.. routes.Select(route => route.Name.Partition)];
         Dictionary<int, long> starts = await PartitionOffsets.ListAsync(clusters.Target, name, numbers, PartitionOffsets.Start);
         Dictionary<int, long> ends = await PartitionOffsets.ListAsync(clusters.Target, name, numbers, PartitionOffsets.End);
-        foreach (PartitionCopy copy in copies) (copy.Start, copy.End) = (starts[copy.Name.Partition], ends[copy.Name.Partition]);
+        Dictionary<int, long> sourceStarts = await PartitionOffsets.ListAsync(clusters.Source, name, numbers, PartitionOffsets.Start);
+        Dictionary<int, long> sourceEnds =
+            await PartitionOffsets.ListAsync(clusters.Source, name, numbers, PartitionOffsets.End, isCommitted: true);
+        return
+        [
+            .. routes.Zip(numbers, (route, number) => new PartitionCopy(route)
+            {
+                Start = starts[number],
+                End = ends[number],
+                SourceStart = sourceStarts[number],
+                SourceStableEnd = sourceEnds[number],
+            }),
+        ];
     }
 
     private static void RequireNothingOnlyHere(PartitionCopy copy, GroupPosition slowest)
@@ -65,11 +89,11 @@ internal sealed class ImportRestart(ImportClusters clusters, string name, Action
     }
 
     /// <summary>The source may have other records at offsets that a group has read. The group would skip them.</summary>
-    private async Task RequireNoneBeyondTruncationAsync(ImportStatus status, PartitionCopy copy, GroupPosition fastest)
+    private async Task RequireNothingReplacedAsync(ImportStatus status, PartitionCopy copy, GroupPosition fastest)
     {
         long read = Math.Min(fastest.Offset, copy.End);
         RecordDifference? difference = await new CopyVerification(clusters, status, count).FindDifferenceAsync(copy, read);
-        long equalTo = difference?.Offset ?? Math.Max(copy.Start, Math.Min(read, copy.SourceStableEnd));
+        long equalTo = difference?.UnreadFrom ?? Math.Max(copy.Start, Math.Min(read, copy.SourceStableEnd));
         if (read <= equalTo) return;
         string reset = ShellCommand.LineWithName(
             ["group", "reset"], fastest.Group.Group, "--topic", name, "-p", $"{copy.Name.Partition}", "--to", $"{equalTo}", "--execute");
@@ -77,14 +101,35 @@ internal sealed class ImportRestart(ImportClusters clusters, string name, Action
             + $"source has lost its records. It would skip the source's new ones there. Stop it, and move it back first: {reset}");
     }
 
-    /// <summary>The partitions hold the positions of a share group, so those are set again. The note has them if that fails.</summary>
-    private GroupReset ResetOf(GroupEntry group, IEnumerable<GroupPosition> positions)
+    /// <summary>The partitions hold the positions of a share group, so those are set again. The note has them if this is killed.</summary>
+    private GroupReset ResetOf(string group, IEnumerable<GroupPosition> positions, ImportTopic topic)
     {
-        if (group.HasMembers) throw new ClientException($"{name}: the share group {group.Group} reads the copy. Stop its workers first.");
         ResetRow[] rows = [.. positions.Select(one => new ResetRow(name, one.Partition.Partition, From: null, one.Offset))];
-        note($"the share group {group.Group} gets all records from these offsets on, also those that it has finished: "
-            + string.Join(", ", rows.Select(row => $"{row.To} in partition {row.Partition}")));
-        return new GroupReset(group.Group, IsShared: true, rows);
+        note($"the share group {group} gets all records from these offsets on, also those that it has finished: {TextOf(rows)}");
+        return new GroupReset(group, IsShared: true, rows) { ReplacedTopic = topic.Copy!.Id };
+    }
+
+    private static string TextOf(IEnumerable<ResetRow> rows) =>
+        string.Join(", ", rows.Select(row => $"{row.To} in partition {row.Partition}"));
+
+    private async Task ApplyAllAsync(IEnumerable<GroupReset> resets)
+    {
+        List<string> failures = [];
+        foreach (GroupReset reset in resets)
+        {
+            try
+            {
+                await reset.ApplyAsync(clusters.Target);
+            }
+            catch (Exception e) when (e is ClientException or ConnectionLostException)
+            {
+                failures.Add($"{reset.Group} was at {TextOf(reset.Rows)} ({e.Message})");
+            }
+        }
+
+        if (failures.Count == 0) return;
+        throw new ClientException($"{name}: the copy is empty now, but share groups have lost their positions. Once the copy has reached "
+            + $"them, set them with `chronik group reset`, and only then start the workers: {string.Join("; ", failures)}");
     }
 
     private Task ReplaceAsync(Guid id) => clusters.Target.RetryAsync(name, async () =>

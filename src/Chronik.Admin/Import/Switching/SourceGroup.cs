@@ -16,9 +16,9 @@ internal sealed record SourceGroup(string Group, IReadOnlyList<string> Topics, b
         IReadOnlyList<GroupPosition> atSource =
             await GroupPosition.ListAsync(clusters.Source, names, (group, error) => refused.Add((group, error)));
         foreach (IGrouping<KafkaError, string> alike in refused.GroupBy(one => one.Error, one => one.Group))
-            note($"groups are left out, because the source refuses to show their offsets ({alike.Key}): {Words.FirstFew(alike)}");
+            note($"groups are left out, because the source does not show their offsets ({alike.Key}): {Words.FirstFew(alike)}");
 
-        Dictionary<(string, TopicPartition), long> here = (await GroupPosition.ListAsync(clusters.Target, names))
+        Dictionary<(string, TopicPartition), long> here = (await GroupPosition.ListAsync(clusters.Target, names, (_, _) => { }))
             .ToDictionary(one => (one.Group.Group, one.Partition), one => one.Offset);
         List<SourceGroup> groups = [];
         foreach (IGrouping<GroupEntry, GroupPosition> positions in atSource.GroupBy(one => one.Group))

@@ -49,9 +49,12 @@ public sealed class ImportFixture : IAsyncLifetime
         }));
 
     /// <summary>Commits an offset of partition 0, also one that the partition does not have.</summary>
-    internal static Task CommitAsync(BrokerFixture broker, string group, string topic, long offset) => UseAsync(broker, async cluster =>
+    internal static Task CommitAsync(BrokerFixture broker, string group, string topic, long offset) =>
+        ApplyAsync(broker, new GroupReset(group, IsShared: false, [new ResetRow(topic, Partition: 0, From: null, offset)]));
+
+    internal static Task ApplyAsync(BrokerFixture broker, GroupReset reset) => UseAsync(broker, async cluster =>
     {
-        await new GroupReset(group, IsShared: false, [new ResetRow(topic, Partition: 0, From: null, offset)]).ApplyAsync(cluster);
+        await reset.ApplyAsync(cluster);
         return true;
     });
 

@@ -1,4 +1,5 @@
 using Chronik.Admin;
+using Chronik.Protocol.Messages;
 using Confluent.Kafka;
 using static Chronik.Cli.Tests.ImportFixture;
 
@@ -76,9 +77,10 @@ public sealed class ImportRemedyTests(ImportFixture import) : IClassFixture<Impo
     [Theory]
     [InlineData("replaced", "0 a 1,1 b 9,2 c 9,3 d 4")]
     [InlineData("shortened", "0 a 1")]
+    [InlineData("compacted", "0 a 1,1 x 9,3 d 4")]
     public async Task A_group_that_has_read_what_the_source_has_lost_must_go_back_first(string topic, string source)
     {
-        await import.PlantSourceAsync(topic, Batches(source));
+        await import.PlantSourceAsync(topic, Batches(source), topic == "compacted" ? "compact" : "delete");
         await import.PlantCopyAsync(topic, Batches("0 a 1,1 b 2,2 c 3"));
         await CommitAsync(import.Target, topic, topic, 3);
         string reset = $"group reset {topic} --topic {topic} -p 0 --to 1 --execute";
@@ -88,6 +90,51 @@ public sealed class ImportRemedyTests(ImportFixture import) : IClassFixture<Impo
         await import.OutputAsync($"restart {topic}");
 
         Assert.Equal(1, Assert.Single(await PositionsAsync(topic)).Offset);
+    }
+
+    [Fact]
+    public async Task A_running_group_must_stop_because_it_may_have_read_more_than_it_has_committed()
+    {
+        await import.PlantSourceAsync("busy", Batches("0 a 1"));
+        await import.PlantCopyAsync("busy", Batches("0 a 1,1 b 2"));
+        await CommitAsync(import.Target, "eager", "busy", 1);
+        using IConsumer<Ignore, string> consumer = Consumer("eager");
+        consumer.Subscribe("busy");
+        Assert.Equal("2", consumer.Consume(Eventually.Timeout).Message.Value);
+        await import.RefusedAsync("restart busy", "these groups read the copy: eager");
+        consumer.Close();
+    }
+
+    [Fact]
+    public async Task A_share_group_keeps_its_start_offset()
+    {
+        await import.PlantSourceAsync("jobs", Batches("0 a 1,1 b 2,2 c 3"));
+        await import.CopyAsync("jobs");
+        GroupReset start = new("workers", IsShared: true, [new ResetRow("jobs", Partition: 0, From: null, To: 2)]);
+        await ApplyAsync(import.Target, start);
+
+        await import.OutputAsync("restart jobs");
+
+        Assert.Equal(2, Assert.Single(await PositionsAsync("jobs")).Offset);
+        await import.CopyAsync("jobs");
+        Assert.Equal("3\n", await import.Target.OutputAsync("consume jobs --share-group workers -n 1"));
+    }
+
+    [Fact]
+    public async Task A_kept_offset_loses_an_epoch_that_the_new_copy_has_not_reached()
+    {
+        await import.PlantSourceAsync("young", Batches("0 a 1"));
+        await import.CopyAsync("young");
+        OffsetCommitRequest commit = new() { GroupId = "old", Topics = [new() { Name = "young" }] };
+        commit.Topics[0].Partitions.Add(new() { CommittedOffset = 1, CommittedLeaderEpoch = 1_001 });
+        await UseAsync(
+            import.Target, cluster => cluster.AskCoordinatorAsync("old", commit, 7, one => one.Topics[0].Partitions[0].ErrorCode));
+
+        await import.OutputAsync("restart young");
+
+        OffsetFetchResponse kept = await UseAsync(import.Target, cluster =>
+            cluster.AskCoordinatorAsync("old", new OffsetFetchRequest { GroupId = "old", Topics = null }, 7, one => one.ErrorCode));
+        Assert.True(kept.Topics[0].Partitions is [{ CommittedOffset: 1, CommittedLeaderEpoch: -1 }]);
     }
 
     [Fact]
@@ -104,7 +151,7 @@ public sealed class ImportRemedyTests(ImportFixture import) : IClassFixture<Impo
     }
 
     private Task<IReadOnlyList<GroupPosition>> PositionsAsync(string topic) =>
-        UseAsync(import.Target, cluster => GroupPosition.ListAsync(cluster, [topic]));
+        UseAsync(import.Target, cluster => GroupPosition.ListAsync(cluster, [topic], (group, error) => Assert.Fail($"{error}")));
 
     private IConsumer<Ignore, string> Consumer(string group) => new ConsumerBuilder<Ignore, string>(new ConsumerConfig
     {

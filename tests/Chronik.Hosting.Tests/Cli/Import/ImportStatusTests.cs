@@ -35,10 +35,12 @@ public sealed class ImportStatusTests(ImportFixture import) : IClassFixture<Impo
         await import.OutputAsync("status undead");
 
         await SetExactTimeAsync("undead", TimeSpan.FromHours(13));
+        await import.Source.OutputAsync("topic config undead delete.retention.ms=7d"); // That is too late.
 
         await import.OutputAsync("status undead --no-verify");
         foreach (string command in (string[])["status undead", "group cache"])
             await import.RefusedAsync(command, "a key's last value differs: see offset 0. `chronik import restart`");
+        await CommitAsync(import.Target, "moved", "undead", 4); // Going back would not bring it the tombstone.
         await import.OutputAsync("restart undead");
         await import.CopyAsync("undead");
         await import.AssertEqualAsync("undead", records: 2);
@@ -85,7 +87,7 @@ public sealed class ImportStatusTests(ImportFixture import) : IClassFixture<Impo
     }
 
     private Task<string> SetExactTimeAsync(string topic, TimeSpan age) =>
-        import.Target.OutputAsync($"topic config {topic} chronik.import.exact.at={NowMs - (long)age.TotalMilliseconds}");
+        import.Target.OutputAsync($"topic config {topic} chronik.import.exact.at={NowMs - (long)age.TotalMilliseconds},86400000");
 
     private async Task<long> ExactTimeAsync(string topic)
     {
