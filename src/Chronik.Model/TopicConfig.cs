@@ -125,6 +125,12 @@ public sealed record TopicConfig
     /// <summary>chronik.import.source: only an import of this source may write; null for an ordinary topic.</summary>
     internal string? ImportSource { get; init; }
 
+    /// <summary>The key of <see cref="ImportedEpoch"/>, which a restore reads from the backup.</summary>
+    internal const string ImportedEpochKey = "chronik.import.epoch";
+
+    /// <summary>All leaders have higher epochs, because an import's source may use the others. 0 for an ordinary topic.</summary>
+    internal int ImportedEpoch { get; init; }
+
     /// <summary>chronik.import.ends: a list with commas; empty unless <c>import finish</c> has set it.</summary>
     internal string ImportedEnds { get; init; } = "";
 

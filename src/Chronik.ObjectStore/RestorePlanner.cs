@@ -143,7 +143,11 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         RestoredPartition Plan(PartitionObjects partition)
         {
             RestoredPartition plan = choose(partition);
-            return plan with { LacksList = plan.List is { } list && !partition.Notes.Any(found => found.Key == list) };
+            return plan with
+            {
+                LacksList = plan.List is { } list && !partition.Notes.Any(found => found.Key == list),
+                Epoch = plan.Epoch < topic.ImportedEpoch ? topic.ImportedEpoch : plan.Epoch, // Its leaders may not have written anything.
+            };
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -55,6 +56,10 @@ public sealed record StoredTopic
     public required int ReplicationFactor { get; init; }
 
     public required SortedDictionary<string, string> Configs { get; init; }
+
+    /// <inheritdoc cref="TopicConfig.ImportedEpoch"/>
+    internal int ImportedEpoch =>
+        int.TryParse(Configs.GetValueOrDefault(TopicConfig.ImportedEpochKey), CultureInfo.InvariantCulture, out int epoch) ? epoch : 0;
 
     /// <summary>True if copying was turned off, so the topic's objects only wait for their deletion.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -32,7 +32,6 @@ public readonly struct RaftInput
         Wake,
         LeaderGone,
         AdoptTerm,
-        SkipTerms,
     }
 
     internal InputKind Kind { get; }
@@ -143,12 +142,6 @@ public readonly struct RaftInput
 
     /// <summary>Marks the terms of a group that this one replaces as used: every later leader has a higher term.</summary>
     public static RaftInput AdoptTerm(Term term) => new(InputKind.AdoptTerm) { Term = term };
-
-    /// <summary>
-    /// Lets a leader hand over to itself, in a term above this one. After <see cref="AdoptTerm"/>, the voters would first wait for its
-    /// lease to end.
-    /// </summary>
-    internal static RaftInput SkipTerms(Term term) => new(InputKind.SkipTerms) { Term = term };
 
     /// <summary>A node has said that it no longer leads this group. A sleeping group would not notice otherwise.</summary>
     public static RaftInput LeaderGone(NodeId node) => new(InputKind.LeaderGone) { Node = node };

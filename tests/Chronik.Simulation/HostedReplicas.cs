@@ -17,7 +17,8 @@ internal sealed class HostedReplicas(Simulation sim, Node node)
     public void Add(Group group)
     {
         _placed[group.Index] = !sim.Parameters.IsPlaced || group.IsMetadata || group.First.Contains(node.Self);
-        bool needsSettings = sim.Parameters.FollowsSettings && group.FirstConfig.RestoredEpoch > 0; // They have its first term.
+        bool settingsHaveFirstTerm = group.FirstConfig is { RestoredEpoch: > 0 } or { ImportedEpoch: > 0 };
+        bool needsSettings = sim.Parameters.FollowsSettings && settingsHaveFirstTerm;
         _known[group.Index] = group.Index < sim.Topics.FirstGroups && !needsSettings;
         _first[group.Index] = group.First;
     }

@@ -56,9 +56,6 @@ internal sealed class ReplicaGateway(ReplicaHost host) : MinimalActorRef
             case ShareRequest request:
                 host.Sim.Shares!.Carry(host, request.Input);
                 break;
-            case RaiseEpoch raise:
-                host.Replica.RaiseEpoch(raise.Above);
-                break;
             case ReportDamage damage:
                 host.Replica.ReportDamage(damage.Reason);
                 break;

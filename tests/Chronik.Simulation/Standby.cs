@@ -80,8 +80,7 @@ internal sealed class Standby(Simulation sim, SimRandom random)
         if (sim.Plant.Shell == ShellFault.LeaveTransactionsOpen) transactions = transactions with { Open = [] };
         if (sim.Plant.Shell == ShellFault.AbortTransactions)
             transactions = transactions with { Open = [.. transactions.Open.Select(one => one with { IsCommitted = false })] };
-        Func<PartitionId, TakeOverGaps> gapsOf =
-            sim.Plant.Shell == ShellFault.ReuseOffsets ? _ => default : new TakeOverPlan(storage).GapsOf;
+        Func<PartitionId, int> gapsOf = sim.Plant.Shell == ShellFault.ReuseOffsets ? _ => 0 : new TakeOverPlan(storage).GapsOf;
         foreach (WalWrite write in Replication.TakeOver.Writes(storage, _ => true, transactions, sim.Clocks.TrueMs, gapsOf))
         {
             write.Completion = written;

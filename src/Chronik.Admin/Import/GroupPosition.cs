@@ -6,6 +6,9 @@ namespace Chronik.Admin;
 /// <summary>The next offset that a group reads in a partition.</summary>
 internal sealed record GroupPosition(GroupEntry Group, TopicPartition Partition, long Offset)
 {
+    public string CommandToMove(long offset) => ShellCommand.LineWithName(
+        ["group", "reset"], Group.Group, "--topic", Partition.Topic, "-p", $"{Partition.Partition}", "--to", $"{offset}", "--execute");
+
     /// <summary>The positions of all groups of a cluster in some topics, sorted by group.</summary>
     /// <param name="refused">Is told of each group whose offsets are refused, or are not all known at the moment.</param>
     public static async Task<IReadOnlyList<GroupPosition>> ListAsync(

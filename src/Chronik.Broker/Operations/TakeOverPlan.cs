@@ -72,11 +72,10 @@ internal sealed class TakeOverPlan
     /// How many gaps a partition must skip. A gap is the fixed number of offsets by which one recovery jumps. A replica that was being
     /// filled may end before the gaps of earlier recoveries, so these count again. A topic's restore from the object store adds one.
     /// </summary>
-    public TakeOverGaps GapsOf(PartitionId partitionId)
+    public int GapsOf(PartitionId partitionId)
     {
-        if (Image.TopicsById.GetValueOrDefault(partitionId.Topic) is not { } topic) return new(Recoveries);
-        bool isImported = ImportConfigs.IsImported(topic.Configs);
-        return new(topic.RestoredEpoch > 0 ? Recoveries + 1 : Recoveries, isImported ? EpochRaise.EpochsMax : 0);
+        bool wasRestored = Image.TopicsById.GetValueOrDefault(partitionId.Topic) is { RestoredEpoch: > 0 };
+        return wasRestored ? Recoveries + 1 : Recoveries;
     }
 
     /// <summary>The checkpoints with which the missing partitions start.</summary>

@@ -145,9 +145,6 @@ public sealed class Partition
         return await AskAsync<DeleteRecordsResult>(new DeleteRecords(before)).ConfigureAwait(false);
     }
 
-    /// <inheritdoc cref="EpochRaise.Begin"/>
-    internal void RaiseEpoch(LeaderEpoch above) => Replica.Tell(new RaiseEpoch(above), ActorRefs.NoSender);
-
     public Task<IReadOnlyList<ProducerSummary>> DescribeProducersAsync() =>
         AskAsync<IReadOnlyList<ProducerSummary>>(DescribeProducers.Instance);
 

@@ -26,18 +26,6 @@ internal sealed class PartitionImport : IAppendSink
         return new(KafkaError.PolicyViolation, $"{jump}. `chronik import restart` begins the copy again");
     }
 
-    /// <summary>
-    /// Begins an election if the source's leader epoch is above the partition's, and then returns a refusal that the importer retries.
-    /// Java's consumer waits forever for a leader with at least the epoch that it has stored with its offset.
-    /// </summary>
-    public static BatchRefusal? AdoptEpoch(Partition partition, int sourceEpoch, int level)
-    {
-        if (level < FeatureLevel.ImportNotes) return null; // A recovery could not tell that a finished topic was imported.
-        if (sourceEpoch <= partition.View.Epoch.Value || sourceEpoch > EpochRaise.SourceEpochMax) return null;
-        partition.RaiseEpoch(new LeaderEpoch(sourceEpoch));
-        return new(KafkaError.NotLeaderOrFollower, $"the partition raises its leader epoch above the source's, which is {sourceEpoch}");
-    }
-
     /// <summary>Null once all batches are committed. After a refusal, the first ones may be committed all the same.</summary>
     public static Task<BatchRefusal?> AppendAsync(Partition partition, IReadOnlyList<BufferSlice> batches)
     {

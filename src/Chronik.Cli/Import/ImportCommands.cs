@@ -35,11 +35,11 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
     private static VerifyTopic? VerifierOf(Session session, ImportClusters clusters, Option<bool> noVerify) =>
         session.Get(noVerify) ? null : topic => VerifyAsync(session, clusters, topic);
 
-    private static async Task<IReadOnlyList<ImportStatus>> StatusAsync(ImportClusters clusters, string[] names, TimeSpan? pauseMax = null)
+    private static async Task<string[]> ChooseAsync(ImportClusters clusters, string[] names)
     {
         IEnumerable<ImportTopic> topics = await clusters.ChooseAsync(names);
         if (names.Length == 0) topics = topics.Concat(await clusters.FindOrphansAsync(topics));
-        return await ImportSurvey.ReadWithNextAsync(clusters, topics.Select(topic => topic.Name), pauseMax);
+        return [.. topics.Select(topic => topic.Name)];
     }
 
     private Command Plan()
@@ -81,10 +81,12 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
         Command command = new("status", "Shows the lag of each topic, and which groups have moved") { topics, noVerify };
         return WithAction(command, async (session, clusters) =>
         {
-            IReadOnlyList<ImportStatus> all = await StatusAsync(clusters, session.Get(topics), StatusPauseMax);
+            string[] names = await ChooseAsync(clusters, session.Get(topics));
+            GroupsAhead groupsHere = await GroupsAhead.ReadAsync(clusters, names, session.PrintNote);
+            IReadOnlyList<ImportStatus> all = await ImportSurvey.ReadWithNextAsync(clusters, names, StatusPauseMax);
+            groupsHere.Check(all);
             if (VerifierOf(session, clusters, noVerify) is { } verify)
                 all = await ImportSurvey.VerifyAsync(all, one => one.MayMissTombstone, verify);
-            IEnumerable<string> names = all.Select(one => one.Topic.Name);
             IReadOnlyList<SourceGroup> groups = await SourceGroup.ListAsync(clusters, names, session.PrintNote);
             ImportText.Print(session, new ImportOverview([.. all.Select(ImportRow.Of)], groups));
             foreach (string change in await SourceChanges.FindAsync(clusters, all.Select(one => one.Topic))) session.PrintNote(change);
@@ -100,7 +102,7 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
         Command command = new("verify", "Compares the offset, time, key, headers and value of each copied record") { topics };
         return WithAction(command, async (session, clusters) =>
         {
-            IReadOnlyList<ImportStatus> all = await StatusAsync(clusters, session.Get(topics));
+            IReadOnlyList<ImportStatus> all = await ImportSurvey.ReadWithNextAsync(clusters, await ChooseAsync(clusters, session.Get(topics)));
             ImportStatus[] copied = [.. all.Where(one => one.Topic.Copy is not null)];
             if (session.Get(topics).Length > 0 || copied.Length == 0) ImportSurvey.ThrowIfAnyProblem(all.Except(copied));
             List<VerifiedTopic> results = [];

@@ -36,8 +36,6 @@ internal sealed class ImportHandler(GatewayServices services) : ApiHandler<Impor
         if (PartitionImport.FindRefusal(partition.View, asked.Source, Services.Node.Metadata, Services.Node.ClusterId) is { } unfit)
             return Refused(unfit.Error, unfit.Message);
         if (asked.IsFollowed || asked.Batches is { Length: > 0 }) partition.NoteImporter();
-        if (PartitionImport.AdoptEpoch(partition, asked.SourceEpoch, Services.Node.Metadata.Level) is { } election)
-            return Refused(election.Error, election.Message);
 
         KafkaOffset logStart = new(asked.LogStartOffset);
         using ImportedBatches imported = new(Services.Buffers, new KafkaOffset(asked.EndOffset));

@@ -119,6 +119,7 @@ public static class TopicConfigs
             IndexedHeader = Value(KeyIndexConfigs.IndexedHeader) is { Length: > 0 } header ? header : null,
             RequiredHeaders = Value(KeyIndexConfigs.RequiredHeaders),
             ImportSource = ImportConfigs.SourceOf(topic.Configs),
+            ImportedEpoch = ConfigValues.Int(Value(ImportConfigs.Epoch)),
             ImportedEnds = Value(ImportConfigs.Ends),
             Schedule = ScheduleConfigs.Parse(topic.Configs, image.ConfigVersion),
             VersionedPartitions = keys == KeyIndexMode.Versions ? topic.Partitions.Length : 0,

@@ -62,7 +62,7 @@ internal static class TopicRules
             KeyIndexConfigs.RefuseEndOfErasure),
         new(Create, "An internal topic, a schedule or a topic with key.index=versions cannot have chronik.import.source.",
             ImportConfigs.RefuseUnchecked),
-        new(Configure, "Only a new topic can get chronik.import.source. It can be removed, but not changed.",
+        new(Configure, "Only a new topic can get chronik.import.source or chronik.import.epoch. They can be removed, but not changed.",
             ImportConfigs.RefuseChange),
         new(Create | Undo,
             "The registry's topic _schemas has one partition, cleanup.policy=compact, durability=fsync, and no key.index=versions.",

@@ -12,12 +12,10 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
 {
     private bool CanRestore => machine.IsRestoring && group.Core.HasCommittedInTerm && !machine.HasShortage;
 
-    /// <summary>Gives all later elections terms above those of the cluster that a restored topic comes from.</summary>
+    /// <summary>Gives all later elections terms above those of the cluster that a restored or imported topic comes from.</summary>
     public void AdoptTerm()
     {
-        TopicConfig config = group.Config;
-        bool mayMissRaise = config.RestoredEpoch > 0 && (config.ImportSource is not null || config.ImportedEnds.Length > 0);
-        Term used = new(config.RestoredEpoch + (mayMissRaise ? EpochRaise.EpochsMax : 0L));
+        Term used = new(Math.Max(group.Config.RestoredEpoch, group.Config.ImportedEpoch));
         if (used > group.Core.Term) raft.Step(RaftInput.AdoptTerm(used));
     }
 

@@ -74,7 +74,7 @@ public static class TakeOver
     /// </summary>
     public static IReadOnlyList<WalWrite> Writes(
         NodeStorage storage, Func<PartitionId, bool> isPartition, CopiedTransactions transactions, long nowMs) =>
-        Writes(storage, isPartition, transactions, nowMs, gapsOf: _ => new TakeOverGaps(Count: 1));
+        Writes(storage, isPartition, transactions, nowMs, gapsOf: _ => 1);
 
     /// <summary>False if the node has received nothing of a partition, so that it cannot tell which offsets were in use.</summary>
     internal static bool HasCopy(NodeStorage storage, PartitionId partitionId)
@@ -94,9 +94,10 @@ public static class TakeOver
         return new Checkpoint(LogIndex.Zero.Next, term, start, start, new HardState(term, NodeId.None), state);
     }
 
+    /// <param name="gapsOf">How many times a partition skips <see cref="OffsetsLeftOut"/> and <see cref="EpochsLeftOut"/>.</param>
     internal static IReadOnlyList<WalWrite> Writes(
         NodeStorage storage, Func<PartitionId, bool> isPartition, CopiedTransactions transactions, long nowMs,
-        Func<PartitionId, TakeOverGaps> gapsOf)
+        Func<PartitionId, int> gapsOf)
     {
         Membership alone = new([storage.Identity.NodeId]);
         ILookup<PartitionId, CopiedTransaction> open = transactions.Open.ToLookup(txn => txn.Partition);
@@ -104,8 +105,8 @@ public static class TakeOver
         foreach ((PartitionId partitionId, RecoveredGroup recovered) in storage.Recovered)
         {
             if (!isPartition(partitionId) || IsWritten(storage, partitionId, recovered, alone)) continue;
-            (int gaps, int furtherEpochs) = gapsOf(partitionId);
-            Term term = new(NextTerm(recovered, gaps).Value + furtherEpochs);
+            int gaps = gapsOf(partitionId);
+            Term term = NextTerm(recovered, gaps);
             EntryWriter entries = new(recovered, term);
             entries.Add(EntryKind.Membership, alone.ToBytes());
             if (partitionId != PartitionId.Metadata) // The metadata skips no offsets: they count its records, and it has no consumers.
@@ -212,8 +213,3 @@ public static class TakeOver
         public void AddLogStart() => Add(EntryKind.LogStart, LogStartEntry.ToBytes(_nextOffset));
     }
 }
-
-/// <summary>What a partition skips in a take-over.</summary>
-/// <param name="Count">How many times it skips <see cref="TakeOver.OffsetsLeftOut"/> and <see cref="TakeOver.EpochsLeftOut"/>.</param>
-/// <param name="FurtherEpochs">The epochs that it skips beyond that.</param>
-internal readonly record struct TakeOverGaps(int Count, int FurtherEpochs = 0);

@@ -52,9 +52,10 @@ internal static class SegmentRolling
     }
 
     /// <summary>True if a batch would keep the segment's first records much longer. One that has expired itself keeps nothing.</summary>
+    /// <param name="firstTimestamp">-1 for a segment that begins with a hole. That counts as long ago, so that the segment ends.</param>
     private static bool WouldDelayExpiry(long firstTimestamp, long batchTimestamp, LogOptions options, long nowMs)
     {
-        if (options.ExpiresAfterMs is not { } retentionMs || firstTimestamp < 0 || batchTimestamp < nowMs - retentionMs) return false;
+        if (options.ExpiresAfterMs is not { } retentionMs || batchTimestamp < nowMs - retentionMs) return false;
         return batchTimestamp - firstTimestamp > Math.Max(options.SegmentMs, retentionMs / SegmentsInRetention);
     }
 }

@@ -13,16 +13,10 @@ public sealed class CopyLeaderTests
     private static readonly ClusterOptions Importing = new() { Config = _ => ConfigOfCopy() };
 
     [Fact]
-    public async Task The_leader_adopts_the_sources_epoch()
+    public async Task The_first_leader_has_an_epoch_above_the_sources()
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Importing);
-        Assert.Null(await AdoptAsync(70, level: FeatureLevel.Oldest));
-        Assert.Equal(KafkaError.NotLeaderOrFollower, await AdoptAsync(70));
-        await Eventually.TrueAsync(async () => await AdoptAsync(70) is null);
-        Assert.Null(await AdoptAsync(170));
-
-        async Task<KafkaError?> AdoptAsync(int epoch, int level = FeatureLevel.Newest) =>
-            PartitionImport.AdoptEpoch(await cluster.LeaderAsync(), epoch, level)?.Error;
+        Assert.InRange((await cluster.LeaderAsync()).View.Epoch.Value, 71, 100);
     }
 
     [Fact]
@@ -42,7 +36,7 @@ public sealed class CopyLeaderTests
     private static TopicConfig ConfigOfCopy()
     {
         ImmutableSortedDictionary<string, string> configs =
-            ImmutableSortedDictionary<string, string>.Empty.Add("chronik.import.source", "x");
+            ImmutableSortedDictionary<string, string>.Empty.Add("chronik.import.source", "x").Add("chronik.import.epoch", "70");
         MetadataImage image = MetadataImage.Empty.Apply(new TopicCreated("t", new TopicId(Guid.NewGuid()), [], configs));
         return TopicConfigs.Parse(image, image.Topics["t"], NodeId.None, new BrokerSettings());
     }

@@ -22,7 +22,6 @@ internal sealed class Importers : IWorkload
     private readonly ImportChecker _check;
     private readonly long _sourceGrowsFor; // Often longer than the run, so that a restore or a take-over meets an unfinished import.
     private readonly long?[] _ends = new long?[2]; // Where each importer believes that the copy ends; null if it must ask.
-    private int _sourceEpoch;
     private bool _mayFinish;
     private bool _stopped;
 
@@ -60,8 +59,6 @@ internal sealed class Importers : IWorkload
     private void Continue()
     {
         if (IsFinished) return;
-        // Some raises of the epoch are larger than that of a recovery.
-        if (!_stopped && _random.Chance(0.04)) _sourceEpoch += _random.Chance(0.5) ? 7 : _random.Next(3 * RecoveryGaps.Epochs);
         for (int importer = 0; importer < _ends.Length; importer++) Send(importer);
         if (!_mayFinish) return;
         _sim.AtLeader(0, _random, controller => controller.Commands.Submit(FinishAt(controller.Metadata!.Image.Level)));
@@ -85,9 +82,7 @@ internal sealed class Importers : IWorkload
         _sim.AtLeader(_group.Index, _random, host => host.Node.Services!.Tasks.Run(async () =>
         {
             if (host.HasEnded) return;
-            BatchRefusal? refusal = FindRefusal(host)
-                ?? PartitionImport.AdoptEpoch(host.Partition, _sourceEpoch, host.Node.Metadata.Followed.Level)
-                ?? await AppendAsync(host, [.. batches.SelectMany(batch => batch)], from, start);
+            BatchRefusal? refusal = FindRefusal(host) ?? await AppendAsync(host, [.. batches.SelectMany(batch => batch)], from, start);
             if (host.HasEnded) return;
             if (_sim.Trace.IsOn) host.Line($"imports {from} to {to}, with the start {start}: {refusal?.Message ?? "done"}");
             if (refusal is null) Appended(host, from, to, start);

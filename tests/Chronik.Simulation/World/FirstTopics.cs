@@ -70,6 +70,10 @@ internal sealed class FirstTopics
         bool isFinished = FindStored(Topics.Imported)?.Configs.ContainsKey(ImportConfigs.Source) == false;
         List<string> wishes = Wishes();
         if (_random.Chance(0.3)) wishes.Add("message.timestamp.type=LogAppendTime");
+
+        // An old source has used more epochs than a recovery skips. A restored topic keeps its setting.
+        string? storedEpoch = FindStored(Topics.Imported) is { } stored ? stored.Configs.GetValueOrDefault(ImportConfigs.Epoch, "0") : null;
+        wishes.Add($"{ImportConfigs.Epoch}={storedEpoch ?? $"{_run.Seed % 3 * 2 * RecoveryGaps.Epochs}"}");
         Add(Topics.Imported, 1, isFinished ? [] : [$"{ImportConfigs.Source}={SourceLog.Id}"], wishes);
     }
 

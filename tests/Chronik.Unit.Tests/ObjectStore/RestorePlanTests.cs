@@ -26,6 +26,18 @@ public sealed class RestorePlanTests
     }
 
     [Fact]
+    public void A_recovery_skips_the_epochs_of_an_imported_topic_that_has_no_object_yet()
+    {
+        StoredTopic topic = new() { Name = "orders", Id = _partition.Topic.Value, Partitions = 1, ReplicationFactor = 3, Configs = [] };
+        topic.Configs["chronik.import.epoch"] = "5000";
+        StoredCluster cluster = new() { ClusterId = "first", NextProducerId = 7, Topics = [topic] };
+        Create(StoreKeys.Cluster(owner: 1, new KafkaOffset(5)), StoredJson.ToBytes(cluster));
+
+        Assert.Equal(6_000, RestorePlan.Make(_store, owner: 1, default).FormerEpochOf(_partition));
+        Assert.Equal(5_500, new RestorePlanner(_store, owner: 1, requests: 1, default).PlanTakeOver()!.FormerEpochOf(_partition));
+    }
+
+    [Fact]
     public void Deletions_of_a_replaced_cluster_hide_no_records_of_its_successor()
     {
         StoredTopic topic = new() { Name = "orders", Id = _partition.Topic.Value, Partitions = 1, ReplicationFactor = 3, Configs = [] };

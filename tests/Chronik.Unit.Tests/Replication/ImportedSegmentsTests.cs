@@ -1,3 +1,4 @@
+using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Replication.Tests;
@@ -26,7 +27,10 @@ public sealed class ImportedSegmentsTests : ReplicaRig
         long firstMs = _time.GetUtcNow().ToUnixTimeMilliseconds() - (Days * DayMs);
         for (int day = 0; day < Days; day++)
         {
-            byte[] batch = new RecordBatchBuilder().Add(firstMs + (day * DayMs), [1], [2]).Build();
+            // The source's compaction has usually removed the first offset.
+            byte[] batch = day == 0
+                ? EmptyBatch.Holes(KafkaOffset.Zero, new KafkaOffset(1), LeaderEpoch.Unknown).Single()
+                : new RecordBatchBuilder().Add(firstMs + (day * DayMs), [1], [2]).Build();
             _replica.Append(new BatchAppend(_buffers.Copy(batch), RequiredAcks.All, new Answers(), 0) { IsImported = true });
             RunTasks();
             CompleteWrites();

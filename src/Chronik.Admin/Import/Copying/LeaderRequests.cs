@@ -99,7 +99,6 @@ internal sealed class LeaderRequests(KafkaCluster cluster, string place, Func<Im
                     LogStartOffset = append.Start,
                     Batches = append.Batches.IsEmpty ? null : new MemoryRecords(append.Batches),
                     IsFollowed = isFollowed,
-                    SourceEpoch = isFollowed ? copy.Route.Source.Epoch : -1,
                 });
             }
 

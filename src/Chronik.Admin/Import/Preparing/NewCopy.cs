@@ -14,6 +14,8 @@ internal sealed record CopyOptions(short? Replicas, IReadOnlyList<(string Name, 
 /// <param name="Notes">A message for each setting that is not copied.</param>
 internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<string, string> Settings, IReadOnlyList<string> Notes)
 {
+    private const int SourceElectionsMax = 200; // For each partition, until the import is finished.
+
     /// <summary>For the topics that have no copy yet.</summary>
     public static async Task<IReadOnlyList<NewCopy>> PlanAsync(
         ImportClusters clusters, IReadOnlyList<ImportTopic> topics, CopyOptions options)
@@ -25,7 +27,8 @@ internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<str
         CopiedValidation validation =
             await CopiedValidation.ReadAsync(clusters, topics, settings.Values.SelectMany(CopiedSettings.Translate));
         IEnumerable<ImportTopic> described = missing.Where(topic => settings.ContainsKey(topic.Name));
-        return [.. described.Select(topic => Of(topic, settings[topic.Name], options, brokers, validation))];
+        NewCopy[] copies = [.. described.Select(topic => Of(topic, settings[topic.Name], options, brokers, validation))];
+        return clusters.TakesNotes ? Array.ConvertAll(copies, copy => copy.AboveSourceEpochs()) : copies;
     }
 
     public static NewCopy Of(
@@ -64,5 +67,18 @@ internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<str
         if (created.ErrorCode != 0 || created.ReplicationFactor == before) return Notes;
         string reason = before == 2 ? ". With 2, Chronik would need both" : "";
         return [.. Notes, $"{Words.Count(created.ReplicationFactor, "replica")} here, {before} at the source{reason}"];
+    }
+
+    private NewCopy AboveSourceEpochs()
+    {
+        int highest = Enumerable.Range(0, Topic.Original!.Partitions).Max(index => Topic.Original.LeaderOf(index).Epoch);
+        if (highest < 0) return this;
+        int epoch = Math.Min(highest, ImportConfigs.EpochMax - SourceElectionsMax) + SourceElectionsMax;
+        Dictionary<string, string> settings = new(Settings);
+        settings.TryAdd(ImportConfigs.Epoch, $"{epoch}");
+        if (highest < epoch) return this with { Settings = settings };
+        string note = $"its leader epochs are above {ImportConfigs.EpochMax}, the limit of {ImportConfigs.Epoch}. "
+            + "A program that stores offsets must drop their epochs";
+        return this with { Settings = settings, Notes = [.. Notes, note] };
     }
 }

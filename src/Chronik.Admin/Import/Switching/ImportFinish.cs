@@ -29,8 +29,11 @@ internal sealed class ImportFinish(ImportClusters clusters, TimeSpan quiet, Veri
                 await ImportSurvey.VerifyAsync(topics, one => one.Topic is { IsImporting: true, IsCompacted: true }, verify));
         }
 
+        GroupsAhead groupsHere = await GroupsAhead.ReadAsync(clusters, names, note);
         await Task.Delay(quietAt.Left, clusters.Stop);
         topics = await ImportSurvey.WaitAsync(clusters, await ImportSurvey.ReadAsync(clusters, names), Missing, note);
+        groupsHere.Check(topics);
+        ImportSurvey.ThrowIfAnyProblem(topics);
         foreach (ImportStatus topic in topics.Where(one => one.Topic.IsImporting)) await OpenAsync(topic);
 
         // All else comes afterwards, because producers wait for the opening, and a refused command must have moved no group.

@@ -95,8 +95,7 @@ internal sealed class ImportRestart(ImportClusters clusters, string name, Action
         RecordDifference? difference = await new CopyVerification(clusters, status, count).FindDifferenceAsync(copy, read);
         long equalTo = difference?.UnreadFrom ?? Math.Max(copy.Start, Math.Min(read, copy.SourceStableEnd));
         if (read <= equalTo) return;
-        string reset = ShellCommand.LineWithName(
-            ["group", "reset"], fastest.Group.Group, "--topic", name, "-p", $"{copy.Name.Partition}", "--to", $"{equalTo}", "--execute");
+        string reset = fastest.CommandToMove(equalTo);
         throw new ClientException($"{copy.Name}: the group {fastest.Group.Group} has read the offsets {equalTo} to {read - 1}, where the "
             + $"source has lost its records. It would skip the source's new ones there. Stop it, and move it back first: {reset}");
     }

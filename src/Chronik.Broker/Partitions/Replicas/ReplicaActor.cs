@@ -165,9 +165,6 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers, IWatchedActor
             case DeleteRecords delete:
                 Delete(delete, Sender);
                 break;
-            case RaiseEpoch raise:
-                _replica.RaiseEpoch(raise.Above);
-                break;
             case ShareRequest shareRequest:
                 _replica.HandleShareInput(shareRequest.Input);
                 break;

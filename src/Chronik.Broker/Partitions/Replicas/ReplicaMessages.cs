@@ -32,9 +32,6 @@ internal sealed record Configure(TopicConfig Config);
 
 internal sealed record DeleteRecords(KafkaOffset Before);
 
-/// <summary>To a leader: begin an epoch above this one. There is no answer; the view shows the result.</summary>
-internal sealed record RaiseEpoch(LeaderEpoch Above) : IDeadLetterSuppression;
-
 /// <summary>To a replica: an input about a share group. When the replica has ended, /user/chronik refuses it.</summary>
 internal sealed record ShareRequest(ShareInput Input) : IDeadLetterSuppression;
 

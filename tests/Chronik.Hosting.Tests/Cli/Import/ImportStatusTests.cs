@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Chronik.Admin;
 using static Chronik.Cli.Tests.ImportFixture;
 
 namespace Chronik.Cli.Tests;
@@ -84,6 +85,23 @@ public sealed class ImportStatusTests(ImportFixture import) : IClassFixture<Impo
         await import.PlantCopyAsync("lagging", [Batch("0 a 1"), Batch("1 b 2")]);
         await import.OutputAsync("status lagging");
         Assert.Equal(0, await ExactTimeAsync("lagging"));
+    }
+
+    [Theory]
+    [InlineData("ahead", false)]
+    [InlineData("shared", true)]
+    public async Task A_group_that_waits_beyond_the_sources_end_keeps_the_topic_closed(string topic, bool isShared)
+    {
+        await import.PlantSourceAsync(topic, [Batch("0 a 1")]);
+        await import.CopyAsync(topic);
+        await ApplyAsync(import.Target, new GroupReset(topic, isShared, [new ResetRow(topic, Partition: 0, From: null, To: 5)]));
+        string reset = $"group reset {topic} --topic {topic} -p 0 --to 1 --execute";
+        foreach (string command in (string[])[$"status {topic}", $"finish {topic} --quiet-for 0s"])
+            await import.RefusedAsync(command, $"waits at offset 5 here, and the source ends at 1.*{reset}");
+
+        await import.Target.OutputAsync(reset);
+
+        await import.OutputAsync($"finish {topic} --quiet-for 0s");
     }
 
     private Task<string> SetExactTimeAsync(string topic, TimeSpan age) =>

@@ -24,8 +24,7 @@ public sealed class UnfinishedCopyTests(BrokerFixture broker) : IClassFixture<Br
     public async Task No_epoch_of_the_source_ends_before_the_imported_end(int epoch)
     {
         string topic = $"epoch-{epoch}";
-        await CreateAsync(topic);
-        await FollowAsync(topic, epoch);
+        await CreateAsync(topic, epoch);
         await AppendAsync(broker, topic, "x", [Batch("0 a 1"), Batch("1 b 2")]);
         Assert.Equal((0, -1), await FetchAsync(topic, offset: 5, epoch));
         await FinishAsync(topic, end: 2);
@@ -37,9 +36,8 @@ public sealed class UnfinishedCopyTests(BrokerFixture broker) : IClassFixture<Br
     [Fact]
     public async Task An_old_source_may_skip_epochs_and_offsets_like_a_recovery()
     {
-        await CreateAsync("old");
-        await FollowAsync("old", epoch: 2_500);
-        MetadataResponse.MetadataResponseTopic raised = await UseAsync(broker, cluster => cluster.TopicAsync("old"));
+        await CreateAsync("old", epoch: 2_500);
+        MetadataResponse.MetadataResponseTopic raised = await UseAsync(broker, cluster => cluster.TopicAsync("old", [0]));
         Assert.InRange(raised.Partitions[0].LeaderEpoch, 2_501, 2_700);
 
         await AppendAsync(broker, "old", "x", [], start: 5_000_000_000);
@@ -50,11 +48,11 @@ public sealed class UnfinishedCopyTests(BrokerFixture broker) : IClassFixture<Br
     }
 
     [Fact]
-    public async Task An_absurd_epoch_is_not_adopted()
+    public async Task The_epoch_has_a_limit_and_does_not_jump_in_a_running_topic()
     {
-        await CreateAsync("absurd");
-        await FollowAsync("absurd", epoch: int.MaxValue);
-        Assert.InRange((await UseAsync(broker, cluster => cluster.TopicAsync("absurd"))).Partitions[0].LeaderEpoch, 0, 10);
+        await broker.RefusedAsync("topic create absurd -c chronik.import.epoch=100001", "at most 100000");
+        await CreateAsync("running", epoch: 5);
+        await broker.RefusedAsync("topic config running chronik.import.epoch=900", "can only be removed");
     }
 
     [Fact]
@@ -81,21 +79,18 @@ public sealed class UnfinishedCopyTests(BrokerFixture broker) : IClassFixture<Br
         }
     }
 
-    private Task<string> CreateAsync(string topic) =>
-        broker.OutputAsync($"topic create {topic} -p 1 -c chronik.import.source=x -c retention.ms=-1");
+    private Task<string> CreateAsync(string topic, int epoch = 0) =>
+        broker.OutputAsync($"topic create {topic} -p 1 -c chronik.import.source=x -c chronik.import.epoch={epoch} -c retention.ms=-1");
 
     private async Task FinishAsync(string topic, long end)
     {
         await broker.OutputAsync($"topic config {topic} chronik.import.ends={end} --reset chronik.import.source");
-        await Eventually.TrueAsync(async () => await ImportAsync(topic, epoch: -1) == KafkaError.PolicyViolation);
+        await Eventually.TrueAsync(async () => await ImportAsync(topic) == KafkaError.PolicyViolation);
     }
 
-    private Task FollowAsync(string topic, int epoch) =>
-        Eventually.TrueAsync(async () => await ImportAsync(topic, epoch) == KafkaError.None);
-
-    private Task<KafkaError> ImportAsync(string topic, int epoch) => UseAsync(broker, async cluster =>
+    private Task<KafkaError> ImportAsync(string topic) => UseAsync(broker, async cluster =>
     {
-        ImportRequest request = new() { Partitions = [new() { Topic = topic, Source = "x", IsFollowed = true, SourceEpoch = epoch }] };
+        ImportRequest request = new() { Partitions = [new() { Topic = topic, Source = "x" }] };
         return (KafkaError)(await cluster.AskAnyAsync(request, version: 0)).Partitions[0].ErrorCode;
     });
 
