@@ -119,8 +119,8 @@ public readonly record struct TopicId(Guid Value)
     public override string ToString() => Value.ToString("N");
 
     /// <summary>
-    /// The id of a copy that begins again. It shares most bytes with this id. So coordinators keep the groups' offsets, and nobody has to
-    /// store the former ids.
+    /// The new id of a copy that begins again. The two ids differ only in their last bytes. By that, coordinators recognise the groups'
+    /// offsets without a list of former ids.
     /// </summary>
     /// <param name="fresh">A random id.</param>
     internal TopicId Restarted(TopicId fresh)

@@ -1,4 +1,3 @@
-using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 
@@ -13,6 +12,9 @@ internal sealed class GroupProgress
 
     /// <summary>The committed offsets. For a share group: the first record that is not finished.</summary>
     public Dictionary<TopicPartition, long> Committed { get; } = [];
+
+    /// <summary>The texts that were committed with the offsets, unless they are empty.</summary>
+    public Dictionary<TopicPartition, string> Metadata { get; } = [];
 
     /// <summary>For a share group: the partitions whose leaders have not told their offsets, and why.</summary>
     public Dictionary<TopicPartition, KafkaError> Failures { get; } = [];
@@ -29,7 +31,7 @@ internal sealed class GroupProgress
         foreach (OffsetFetchResponse.OffsetFetchResponseTopic topic in answer.Topics)
         {
             foreach (OffsetFetchResponse.OffsetFetchResponsePartition one in topic.Partitions.Where(one => one.CommittedOffset >= 0))
-                progress.Committed[new TopicPartition(topic.Name, one.PartitionIndex)] = one.CommittedOffset;
+                progress.Add(new(topic.Name, one.PartitionIndex), one.CommittedOffset, one.Metadata);
         }
 
         return progress;
@@ -41,7 +43,7 @@ internal sealed class GroupProgress
         foreach (OffsetFetchResponse.OffsetFetchResponseTopics topic in group.Topics)
         {
             foreach (OffsetFetchResponse.OffsetFetchResponsePartitions one in topic.Partitions.Where(one => one.CommittedOffset >= 0))
-                progress.Committed[new TopicPartition(topic.Name, one.PartitionIndex)] = one.CommittedOffset;
+                progress.Add(new(topic.Name, one.PartitionIndex), one.CommittedOffset, one.Metadata);
         }
 
         return progress;
@@ -82,5 +84,11 @@ internal sealed class GroupProgress
         long? from = Committed.TryGetValue(partition, out long offset) ? Math.Max(offset, start ?? 0) : start;
         if (end is null || from is null) return null;
         return Math.Max(0, end.Value - from.Value);
+    }
+
+    private void Add(TopicPartition partition, long offset, string? metadata)
+    {
+        Committed[partition] = offset;
+        if (metadata is { Length: > 0 }) Metadata[partition] = metadata;
     }
 }

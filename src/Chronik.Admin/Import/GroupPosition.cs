@@ -4,7 +4,7 @@ using Chronik.Model;
 namespace Chronik.Admin;
 
 /// <summary>The next offset that a group reads in a partition.</summary>
-internal sealed record GroupPosition(GroupEntry Group, TopicPartition Partition, long Offset)
+internal sealed record GroupPosition(GroupEntry Group, TopicPartition Partition, long Offset, string Metadata)
 {
     public string CommandToMove(long offset) => ShellCommand.LineWithName(
         ["group", "reset"], Group.Group, "--topic", Partition.Topic, "-p", $"{Partition.Partition}", "--to", $"{offset}", "--execute");
@@ -28,7 +28,7 @@ internal sealed record GroupPosition(GroupEntry Group, TopicPartition Partition,
             .. from entry in groups
                from offset in progress.GetValueOrDefault(entry.Group)?.Committed ?? []
                where wanted.Contains(offset.Key.Topic)
-               select new GroupPosition(entry, offset.Key, offset.Value),
+               select new GroupPosition(entry, offset.Key, offset.Value, progress[entry.Group].Metadata.GetValueOrDefault(offset.Key, "")),
         ];
     }
 }

@@ -27,7 +27,7 @@ internal sealed record ClientRow(string Kind, string User, string ClientId, stri
 /// <param name="Total">Since the client came into the nodes' lists.</param>
 /// <param name="LastError">Null if there was none.</param>
 /// <param name="PauseSeconds">
-/// What is left of the longest pause that a quota has set. 0 for 30 s after a pause; null if the client is not throttled.
+/// The seconds until the longest pause of a quota ends. 0 for 30 s after a pause; null if the client is not throttled.
 /// </param>
 internal sealed record ClientLoad(
     IReadOnlyList<int> Nodes, int Connections, ClientFigures PerSecond, ClientFigures Total, ClientError? LastError, long? PauseSeconds)

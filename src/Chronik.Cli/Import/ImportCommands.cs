@@ -102,7 +102,8 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
         Command command = new("verify", "Compares the offset, time, key, headers and value of each copied record") { topics };
         return WithAction(command, async (session, clusters) =>
         {
-            IReadOnlyList<ImportStatus> all = await ImportSurvey.ReadWithNextAsync(clusters, await ChooseAsync(clusters, session.Get(topics)));
+            string[] names = await ChooseAsync(clusters, session.Get(topics));
+            IReadOnlyList<ImportStatus> all = await ImportSurvey.ReadWithNextAsync(clusters, names);
             ImportStatus[] copied = [.. all.Where(one => one.Topic.Copy is not null)];
             if (session.Get(topics).Length > 0 || copied.Length == 0) ImportSurvey.ThrowIfAnyProblem(all.Except(copied));
             List<VerifiedTopic> results = [];

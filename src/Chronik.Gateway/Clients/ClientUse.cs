@@ -43,7 +43,7 @@ internal readonly record struct ClientCounts(long BytesIn, long BytesOut, long R
 /// <summary>What a client has done on this node.</summary>
 /// <param name="Key">Null for the sum of the clients that have fallen out of the table.</param>
 /// <param name="Recent">The part of the total that falls into the last <paramref name="RecentTime"/>.</param>
-/// <param name="PauseLeft">What is left of a quota's pause; null if no quota has paused the client lately.</param>
+/// <param name="PauseLeft">The time until a quota's pause ends; null if no quota has paused the client lately.</param>
 internal sealed record ClientUse(
     ClientKey? Key, int Connections, ClientCounts Total, ClientCounts Recent, TimeSpan RecentTime, KafkaError LastError,
     TimeSpan SinceLastError, TimeSpan? PauseLeft);

@@ -55,7 +55,7 @@ internal static class ImportConfigs
             Since = FeatureLevel.ImportNotes,
             Check = ConfigValues.Range(0, EpochMax),
             Doc = "All leaders of the topic have higher epochs. `chronik import run` sets it above those of the source, because Java's "
-                + "consumer ignores a leader whose epoch is below one that it has stored.",
+                + "consumer ignores a leader whose epoch is below one that it has stored. Keep it, because a restore counts from it.",
         },
     ];
 

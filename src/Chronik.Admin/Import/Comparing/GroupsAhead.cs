@@ -13,9 +13,11 @@ internal sealed class GroupsAhead(ILookup<TopicPartition, GroupPosition> positio
     public static async Task<GroupsAhead> ReadAsync(ImportClusters clusters, IEnumerable<string> topics, Action<string> note)
     {
         IReadOnlyList<GroupPosition> positions = [];
+        List<string> hidden = [];
         try
         {
-            positions = await GroupPosition.ListAsync(clusters.Target, topics, refused: (_, _) => { });
+            positions = await GroupPosition.ListAsync(clusters.Target, topics, refused: (group, _) => hidden.Add(group));
+            if (hidden.Count > 0) note($"the positions of these groups here are not shown, and not checked: {Words.FirstFew(hidden)}");
         }
         catch (Exception e) when (e is ClientException or ConnectionLostException)
         {
@@ -32,7 +34,7 @@ internal sealed class GroupsAhead(ILookup<TopicPartition, GroupPosition> positio
         {
             if (!copy.IsHealthy || positions[copy.Name].FirstOrDefault(one => one.Offset > copy.SourceEnd) is not { } ahead) continue;
             copy.Stop($"the group {ahead.Group.Group} waits at offset {ahead.Offset} here, and the source ends at {copy.SourceEnd}. "
-                + $"It would skip new records. Stop it, and move it back: {ahead.CommandToMove(copy.SourceEnd)}");
+                + $"It would skip new records. Stop it, and move it back at least that far: {ahead.CommandToMove(copy.SourceEnd)}");
         }
     }
 }

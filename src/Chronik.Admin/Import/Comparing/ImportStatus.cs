@@ -60,6 +60,8 @@ internal sealed record ImportStatus(ImportTopic Topic, IReadOnlyList<PartitionCo
             yield return $"{shorter.Name}: the offsets {shorter.SourceStart} to {shorter.Start - 1} are deleted here, not at the source";
         if (Partitions.FirstOrDefault(one => one is { Missed.First: > 0, StopReason: null }) is { } overtaken)
             yield return $"{overtaken.Name}: {overtaken.Missed}. `import run` goes on after them";
+        if (Partitions.FirstOrDefault(one => one.Route.Source.Epoch > one.Route.Target.Epoch) is { } younger)
+            yield return $"{younger.Name}: the source's leader epoch is above the copy's. A program that stores offsets must drop epochs";
         if (Unstable.MaxBy(one => one.HeldOffsets) is { } held)
             yield return $"{held.Name}: {Words.Count(held.HeldOffsets, "offset")} cannot be copied until an open transaction ends";
     }

@@ -4,8 +4,8 @@ using Chronik.Model;
 namespace Chronik.Admin;
 
 /// <summary>
-/// Decides about records that the source has deleted before they were copied. A new copy would lack them, too, so the import goes on after
-/// them. But a group here that has not passed them would lose them without a word, so then the operator must decide.
+/// Decides whether a copy may skip records that the source has deleted. Usually it may, because a new copy would lack those records, too.
+/// But a group here with a lower offset would lose them without a word, so then the operator must decide.
 /// </summary>
 internal static class MissedRecords
 {

@@ -102,11 +102,8 @@ internal sealed class GroupImport(ImportClusters clusters, string group, VerifyT
             group, new OffsetFetchRequest { GroupId = group, Topics = null, RequireStable = true }, StableFetchVersions,
             found => found.Topics.SelectMany(topic => topic.Partitions).Select(one => one.ErrorCode)
                 .Prepend(found.ErrorCode).FirstOrDefault(code => code != 0));
-        IEnumerable<(TopicPartition, string)> metadata =
-            from topic in answer.Topics
-            from one in topic.Partitions
-            select (new TopicPartition(topic.Name, one.PartitionIndex), one.Metadata ?? "");
-        return new(IsShared: false, GroupProgress.Of(answer).Committed, metadata.ToDictionary());
+        GroupProgress progress = GroupProgress.Of(answer);
+        return new(IsShared: false, progress.Committed, progress.Metadata);
     }
 
     private sealed record Commits(bool IsShared, Dictionary<TopicPartition, long> Offsets, Dictionary<TopicPartition, string> Metadata);

@@ -29,10 +29,12 @@ internal sealed class ImportRestart(ImportClusters clusters, string name, Action
 
         if ((await ListPositionsAsync()).Except(positions).FirstOrDefault() is { } moved)
             throw new ClientException($"{name}: the group {moved.Group.Group} has read on meanwhile. Stop its consumers first.");
-        GroupReset[] shares =
-            [.. positions.Where(one => one.Group.IsShared).GroupBy(one => one.Group.Group, (group, own) => ResetOf(group, own, topic))];
+        GroupReset[] resets = [.. positions.GroupBy(one => one.Group, (group, own) => ResetOf(group, [.. own], topic))];
+
+        // After a take-over, a stored offset may lie in the jump, and only the old copy shows it as the offset before the jump.
+        foreach (GroupReset reset in resets.Where(one => !one.IsShared)) await reset.ApplyAsync(clusters.Target);
         await ReplaceAsync(topic.Copy!.Id);
-        await ApplyAllAsync(shares);
+        await ApplyAllAsync(resets.Where(one => one.IsShared));
         return positions;
     }
 
@@ -53,7 +55,14 @@ internal sealed class ImportRestart(ImportClusters clusters, string name, Action
     {
         IReadOnlyList<GroupPosition> positions = await GroupPosition.ListAsync(clusters.Target, [name], (group, error) =>
             throw Refusal.Of(group, error, "this cluster does not show the group's offsets, which a restart must check"));
-        string running = Words.FirstFew(positions.Where(one => one.Group.HasMembers).Select(one => one.Group.Group).Distinct());
+        HashSet<string> readers = [.. positions.Where(one => one.Group.HasMembers).Select(one => one.Group.Group)];
+        foreach (GroupEntry group in (await GroupListing.ListAsync(clusters.Target)).Where(one => one.HasMembers))
+        {
+            GroupRoster? roster = await GroupDescription.RosterAsync(clusters.Target, group.Group); // It may not have committed yet.
+            if (roster?.Members.SelectMany(member => member.Partitions).Any(one => one.Topic == name) == true) readers.Add(group.Group);
+        }
+
+        string running = Words.FirstFew(readers);
         return running.Length == 0
             ? positions
             : throw new ClientException($"{name}: these groups read the copy: {running}. Stop their consumers until the restart is done.");
@@ -100,12 +109,17 @@ internal sealed class ImportRestart(ImportClusters clusters, string name, Action
             + $"source has lost its records. It would skip the source's new ones there. Stop it, and move it back first: {reset}");
     }
 
-    /// <summary>The partitions hold the positions of a share group, so those are set again. The note has them if this is killed.</summary>
-    private GroupReset ResetOf(string group, IEnumerable<GroupPosition> positions, ImportTopic topic)
+    /// <summary>The partitions hold the positions of a share group. A note has them, in case the command is killed in between.</summary>
+    private GroupReset ResetOf(GroupEntry group, GroupPosition[] positions, ImportTopic topic)
     {
         ResetRow[] rows = [.. positions.Select(one => new ResetRow(name, one.Partition.Partition, From: null, one.Offset))];
-        note($"the share group {group} gets all records from these offsets on, also those that it has finished: {TextOf(rows)}");
-        return new GroupReset(group, IsShared: true, rows) { ReplacedTopic = topic.Copy!.Id };
+        if (group.IsShared)
+            note($"the share group {group.Group} gets all records from these offsets on, also those that it has finished: {TextOf(rows)}");
+        return new GroupReset(group.Group, group.IsShared, rows)
+        {
+            Metadata = positions.ToDictionary(one => one.Partition, one => one.Metadata),
+            ReplacedTopic = topic.Copy!.Id,
+        };
     }
 
     private static string TextOf(IEnumerable<ResetRow> rows) =>

@@ -97,10 +97,9 @@ public sealed class ImportRemedyTests(ImportFixture import) : IClassFixture<Impo
     {
         await import.PlantSourceAsync("busy", Batches("0 a 1"));
         await import.PlantCopyAsync("busy", Batches("0 a 1,1 b 2"));
-        await CommitAsync(import.Target, "eager", "busy", 1);
-        using IConsumer<Ignore, string> consumer = Consumer("eager");
+        using IConsumer<Ignore, string> consumer = Consumer("eager", AutoOffsetReset.Earliest);
         consumer.Subscribe("busy");
-        Assert.Equal("2", consumer.Consume(Eventually.Timeout).Message.Value);
+        Assert.Equal("1", consumer.Consume(Eventually.Timeout).Message.Value);
         await import.RefusedAsync("restart busy", "these groups read the copy: eager");
         consumer.Close();
     }
@@ -121,20 +120,24 @@ public sealed class ImportRemedyTests(ImportFixture import) : IClassFixture<Impo
     }
 
     [Fact]
-    public async Task A_kept_offset_loses_an_epoch_that_the_new_copy_has_not_reached()
+    public async Task An_offset_is_shown_without_an_epoch_that_the_copy_has_not_reached_and_keeps_its_metadata()
     {
         await import.PlantSourceAsync("young", Batches("0 a 1"));
         await import.CopyAsync("young");
         OffsetCommitRequest commit = new() { GroupId = "old", Topics = [new() { Name = "young" }] };
-        commit.Topics[0].Partitions.Add(new() { CommittedOffset = 1, CommittedLeaderEpoch = 1_001 });
+        commit.Topics[0].Partitions.Add(new() { CommittedOffset = 1, CommittedLeaderEpoch = 1_001, CommittedMetadata = "note" });
         await UseAsync(
             import.Target, cluster => cluster.AskCoordinatorAsync("old", commit, 7, one => one.Topics[0].Partitions[0].ErrorCode));
-
+        await AssertKeptAsync();
         await import.OutputAsync("restart young");
+        await AssertKeptAsync();
 
-        OffsetFetchResponse kept = await UseAsync(import.Target, cluster =>
-            cluster.AskCoordinatorAsync("old", new OffsetFetchRequest { GroupId = "old", Topics = null }, 7, one => one.ErrorCode));
-        Assert.True(kept.Topics[0].Partitions is [{ CommittedOffset: 1, CommittedLeaderEpoch: -1 }]);
+        async Task AssertKeptAsync()
+        {
+            OffsetFetchResponse kept = await UseAsync(import.Target, cluster =>
+                cluster.AskCoordinatorAsync("old", new OffsetFetchRequest { GroupId = "old", Topics = null }, 7, one => one.ErrorCode));
+            Assert.True(kept.Topics[0].Partitions is [{ CommittedOffset: 1, CommittedLeaderEpoch: -1, Metadata: "note" }]);
+        }
     }
 
     [Fact]
@@ -153,11 +156,10 @@ public sealed class ImportRemedyTests(ImportFixture import) : IClassFixture<Impo
     private Task<IReadOnlyList<GroupPosition>> PositionsAsync(string topic) =>
         UseAsync(import.Target, cluster => GroupPosition.ListAsync(cluster, [topic], (group, error) => Assert.Fail($"{error}")));
 
-    private IConsumer<Ignore, string> Consumer(string group) => new ConsumerBuilder<Ignore, string>(new ConsumerConfig
+    private IConsumer<Ignore, string> Consumer(string group, AutoOffsetReset reset = AutoOffsetReset.Error)
     {
-        BootstrapServers = import.Target.Broker.BootstrapServers,
-        GroupId = group,
-        EnableAutoCommit = false,
-        AutoOffsetReset = AutoOffsetReset.Error,
-    }).Build();
+        ConsumerConfig config = new() { BootstrapServers = import.Target.Broker.BootstrapServers, GroupId = group };
+        (config.EnableAutoCommit, config.AutoOffsetReset) = (false, reset);
+        return new ConsumerBuilder<Ignore, string>(config).Build();
+    }
 }
