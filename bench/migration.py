@@ -16,7 +16,16 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 import mirror_maker
-from brokers import BASELINE, CACHE, OURS, Broker, chronik, executable, in_turn, kafka_nodes
+from brokers import (
+    BASELINE,
+    CACHE,
+    OURS,
+    Broker,
+    chronik,
+    executable,
+    in_turn,
+    kafka_nodes,
+)
 from common import Goal, Table, checked_load, progress
 from delay import DelayingProxy
 from links import Client

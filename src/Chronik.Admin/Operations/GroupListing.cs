@@ -25,21 +25,26 @@ internal static class GroupListing
     private static readonly RequestVersions ListVersions = new(0, 4);
 
     /// <summary>Lists the groups of all brokers. Each broker knows only the groups that it coordinates.</summary>
+    /// <remarks>After a failure, the list begins again: a broker may have left the cluster, and others have its groups then.</remarks>
     public static async Task<IReadOnlyList<GroupEntry>> ListAsync(KafkaCluster cluster)
     {
-        List<GroupEntry> groups = [];
-        foreach (int broker in await cluster.BrokerIdsAsync())
+        (List<GroupEntry> groups, _) = await cluster.RetryAsync("groups", ListOnceAsync, last => $"broker {last.Broker} refuses");
+        return [.. groups.OrderBy(group => group.Group, StringComparer.Ordinal)];
+
+        async Task<((List<GroupEntry> Groups, int Broker), KafkaError)> ListOnceAsync()
         {
-            groups.AddRange(await cluster.RetryAsync($"broker {broker}", async () =>
+            List<GroupEntry> found = [];
+            foreach (int broker in await cluster.BrokerIdsAsync())
             {
                 ClientConnection coordinator = await cluster.BrokerAsync(broker);
                 ListGroupsResponse answer = await coordinator.AskAsync(new ListGroupsRequest(), ListVersions);
+                if (answer.ErrorCode != 0) return ((found, broker), (KafkaError)answer.ErrorCode);
                 await AddMissingStatesAsync(coordinator, answer.Groups);
-                return (answer.Groups.Select(one => EntryOf(one, broker)), (KafkaError)answer.ErrorCode);
-            }));
-        }
+                found.AddRange(answer.Groups.Select(one => EntryOf(one, broker)));
+            }
 
-        return [.. groups.OrderBy(group => group.Group, StringComparer.Ordinal)];
+            return ((found, -1), KafkaError.None);
+        }
     }
 
     /// <summary>The lag of each group in the topics where it has offsets. Leaves out groups whose lag is unknown.</summary>

@@ -9,7 +9,9 @@ internal static class AbandonedCopies
     private static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(1);
 
     /// <param name="now">A timestamp of <see cref="Stopwatch"/>.</param>
-    public static IEnumerable<Partition> Among(IEnumerable<Partition> partitions, long now) => partitions.Where(partition =>
+    public static IEnumerable<Partition> Among(IEnumerable<Partition> partitions, long now) => partitions.Where(one => Includes(one, now));
+
+    public static bool Includes(Partition partition, long now) =>
         partition.PublishedView is { IsLeader: true, Config.ImportSource: not null }
-        && Stopwatch.GetElapsedTime(partition.ImporterSeenAt, now) > SilenceMax);
+        && Stopwatch.GetElapsedTime(partition.ImporterSeenAt, now) > SilenceMax;
 }

@@ -82,7 +82,7 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
         return WithAction(command, async (session, clusters) =>
         {
             string[] names = await ChooseAsync(clusters, session.Get(topics));
-            GroupsAhead groupsHere = await GroupsAhead.ReadAsync(clusters, names, session.PrintNote);
+            GroupsHere groupsHere = await GroupsHere.ReadAsync(clusters, names, session.PrintNote);
             IReadOnlyList<ImportStatus> all = await ImportSurvey.ReadWithNextAsync(clusters, names, StatusPauseMax);
             groupsHere.Check(all);
             if (VerifierOf(session, clusters, noVerify) is { } verify)
@@ -90,7 +90,10 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
             IReadOnlyList<SourceGroup> groups = await SourceGroup.ListAsync(clusters, names, session.PrintNote);
             ImportText.Print(session, new ImportOverview([.. all.Select(ImportRow.Of)], groups));
             foreach (string change in await SourceChanges.FindAsync(clusters, all.Select(one => one.Topic))) session.PrintNote(change);
-            foreach (string warning in all.SelectMany(topic => topic.Warnings())) session.PrintNote(warning);
+            foreach (string warning in all.SelectMany(topic => topic.Warnings()).Concat(groupsHere.Warnings(all)))
+                session.PrintNote(warning);
+            string abandoned = Words.FirstFew(all.Where(one => one.IsAbandoned).Select(one => one.Topic.Name));
+            if (abandoned.Length > 0) session.PrintNote($"no importer has followed {abandoned} for over a minute: start `import run`");
             await session.Terminal.Text.FlushAsync(session.Stop);
             CommandException.ThrowIfAny([.. all.Where(one => one.Problem is not null).Select(ProblemOf)]);
         });
@@ -109,7 +112,7 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
             List<VerifiedTopic> results = [];
             foreach (ImportStatus topic in copied) results.Add(await VerifyAsync(session, clusters, topic));
             session.PrintResult(results, ImportJson.Default.IReadOnlyListVerifiedTopic, ImportText.TableOf);
-            foreach (ImportStatus behind in copied.Where(one => one.Lag > 0))
+            foreach (ImportStatus behind in copied.Where(one => one is { Topic.IsImporting: true, Lag: > 0 }))
                 session.PrintNote($"{behind.Topic.Name}: the copy still lacks {Words.Count(behind.Lag, "offset")}");
             foreach (ImportStatus smaller in copied.Where(one => one.LacksPartitions))
                 session.PrintNote($"{smaller.Topic.Name}: the copy still lacks the partitions from {smaller.Partitions.Count} on");

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Lookups;
@@ -49,6 +50,7 @@ internal sealed class ImportHandler(GatewayServices services) : ApiHandler<Impor
         }
 
         PartitionView view = partition.View;
-        return new() { LogStartOffset = view.LogStartOffset.Value, EndOffset = view.HighWatermark.Value };
+        bool isAbandoned = AbandonedCopies.Includes(partition, Stopwatch.GetTimestamp());
+        return new() { LogStartOffset = view.LogStartOffset.Value, EndOffset = view.HighWatermark.Value, IsAbandoned = isAbandoned };
     }
 }

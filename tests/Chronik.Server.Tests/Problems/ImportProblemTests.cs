@@ -43,6 +43,7 @@ public sealed class ImportProblemTests
             await FailureTests.RunAsync(host, $"import status --from {from}");
             return await CountsAsync(1);
         });
+        Assert.Contains("no importer has followed orders", await FailureTests.RunAsync(host, $"import status --from {from}"));
         string status = await FailureTests.RunAsync(host, "cluster status");
         Assert.Matches("The import of orders is unfinished.*`chronik import status --from SOURCE`", status);
         await ImportUntilAsync(() => CountsAsync(0));

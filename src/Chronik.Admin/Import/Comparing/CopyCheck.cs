@@ -28,7 +28,8 @@ internal static class CopyCheck
         // In this order, the work of a second importer cannot look like a loss at either end of the source.
         long beganMs = ExactTime.NowMs;
         await source.ListOffsetsAsync(copies, PartitionOffsets.Start, (copy, offset) => copy.SourceStart = offset);
-        await target.ImportAsync(copies, _ => default, (copy, found) => (copy.Start, copy.End) = (found.LogStartOffset, found.EndOffset));
+        await target.ImportAsync(copies, _ => default, (copy, found) =>
+            (copy.Start, copy.End, copy.IsAbandoned) = (found.LogStartOffset, found.EndOffset, found.IsAbandoned));
         await ListSourceEndsAsync(source, copies);
         foreach (PartitionCopy copy in copies.Where(copy => copy.IsHealthy && copy.End > copy.SourceEnd))
             copy.Stop($"the source ends at offset {copy.SourceEnd}, and the copy at {copy.End}: the source was truncated. {Remedy}");
@@ -56,16 +57,18 @@ internal static class CopyCheck
         await ListSourceEndsAsync(source, copies);
         await target.ListOffsetsAsync(copies, PartitionOffsets.Start, (copy, offset) => copy.Start = offset);
         await target.ListOffsetsAsync(copies, PartitionOffsets.End, (copy, offset) => (copy.End, copy.Position) = (offset, offset));
-        foreach (PartitionCopy copy in copies.Where(copy => copy.IsHealthy))
+        PartitionCopy[] inDoubt = [.. copies.Where(copy => copy.IsHealthy && copy.SourceEnd != copy.Route.ImportedEnd)];
+        foreach (PartitionCopy copy in inDoubt)
         {
-            if (copy.SourceEnd > copy.Route.ImportedEnd) StopAsLacking(copy, copy.Route.ImportedEnd.Value);
-            else if (copy.SourceEnd > copy.End) StopAsLacking(copy, copy.SourceEnd - 1);
+            if (copy.Route.ImportedEnd is { } end && copy.SourceEnd > end)
+                copy.Stop($"{Lacks(end)}, and the source ends at {copy.SourceEnd}");
+            else if (copy.SourceEnd > copy.End)
+                copy.Stop(Lacks(copy.SourceEnd - 1));
         }
 
-        IEnumerable<PartitionCopy> inDoubt = copies.Where(copy => copy.SourceEnd != copy.Route.ImportedEnd);
-        await CompareLastAsync(source, target, inDoubt, copy => copy.SourceStableEnd, StopAsLacking);
+        await CompareLastAsync(source, target, inDoubt, copy => copy.SourceStableEnd, (copy, offset) => copy.Stop(Lacks(offset)));
 
-        static void StopAsLacking(PartitionCopy copy, long offset) => copy.Stop($"the source's record at offset {offset} is not here");
+        static string Lacks(long offset) => $"the source's record at offset {offset} is not here";
     }
 
     public static async Task ListSourceEndsAsync(LeaderRequests source, IReadOnlyList<PartitionCopy> copies)

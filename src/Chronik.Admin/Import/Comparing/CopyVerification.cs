@@ -102,8 +102,8 @@ internal sealed class CopyVerification(ImportClusters clusters, ImportStatus top
             if (Math.Max(original.Offset, copy.Offset) >= range.End) continue;
             (long atSource, long here) = (ValueOffset(original), ValueOffset(copy));
             if (atSource == here) continue;
-            string text = $"a key's last value differs: see offset {Math.Max(atSource, here)}";
-            RecordDifference found = new(atSource < 0 ? null : atSource, text);
+            string later = atSource > here ? $"{atSource} of the source" : $"{here} of the copy";
+            RecordDifference found = new(atSource < 0 ? null : atSource, $"a key's last value differs: see offset {later}");
             if (first is null || found.UnreadFrom < (first.UnreadFrom ?? long.MaxValue)) first = found;
         }
 

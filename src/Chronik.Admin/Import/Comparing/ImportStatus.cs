@@ -36,6 +36,9 @@ internal sealed record ImportStatus(ImportTopic Topic, IReadOnlyList<PartitionCo
         _ => "differs",
     };
 
+    /// <summary>True for a copy that could go on, but has no importer.</summary>
+    public bool IsAbandoned => Problem is null && Partitions.Any(copy => copy.IsAbandoned);
+
     public bool LacksPartitions => Topic.Original?.Partitions > Partitions.Count;
 
     /// <summary>The source's offsets that the copy lacks, also those of open transactions.</summary>

@@ -9,8 +9,6 @@ namespace Chronik.Admin;
 /// </summary>
 internal static class MissedRecords
 {
-    private const string Consent = "on without those records: `chronik import run --skip-deleted`";
-
     /// <summary>Stops each copy whose <see cref="PartitionCopy.Missed"/> offsets a group here needs, or may need.</summary>
     /// <exception cref="ClientException">The groups' offsets are not all known at the moment.</exception>
     public static async Task StopIfNeededAsync(ImportClusters clusters, IReadOnlyList<PartitionCopy> copies)
@@ -22,15 +20,16 @@ internal static class MissedRecords
         ILookup<TopicPartition, GroupPosition> positions = all.ToLookup(one => one.Partition);
         foreach (PartitionCopy copy in copies)
         {
-            if (positions[copy.Name].MinBy(one => one.Offset) is { } slowest && slowest.Offset < copy.Missed!.Next)
+            string consent = $"on from offset {copy.Missed!.Next}: `chronik import run {copy.Name.Topic} --skip-deleted`";
+            if (positions[copy.Name].MinBy(one => one.Offset) is { } slowest && slowest.Offset < copy.Missed.Next)
             {
                 string reading = slowest.Offset < copy.End ? $"Let it read the copy up to offset {copy.End}. Then go" : "Go";
-                copy.Stop($"{copy.Missed}, and the group {slowest.Group.Group} is only at offset {slowest.Offset} here. "
-                    + $"{reading} {Consent}");
+                copy.Stop($"{copy.Missed}, and the group {slowest.Group.Group} is at offset {slowest.Offset} here. "
+                    + $"{reading} {consent}");
             }
             else if (hidden is not null && copy.End > 0) // An empty copy has no records that a group could lose by the skip.
             {
-                copy.Stop($"{copy.Missed}, and a group may need them: {hidden.Message} Or go {Consent}");
+                copy.Stop($"{copy.Missed}, and a group may need them: {hidden.Message} Or go {consent}");
             }
         }
 

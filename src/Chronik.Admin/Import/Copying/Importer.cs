@@ -49,6 +49,7 @@ internal sealed class Importer(ImportClusters clusters, RunOptions options, IImp
     private readonly HashSet<string> _active = [];
     private readonly HashSet<Guid> _copyIds = [];
     private readonly Dictionary<string, Deadline> _missingUntil = [];
+    private readonly Dictionary<TopicPartition, MissedOffsets> _reportedSkips = []; // A failed append finds the same offsets again.
     private readonly TombstoneWatch _tombstones = new(clusters, observer.Note);
     private Deadline _skipAt;
     private bool _hasAllRoutes;
@@ -113,7 +114,9 @@ internal sealed class Importer(ImportClusters clusters, RunOptions options, IImp
 
         foreach (PartitionCopy copy in copies.Where(copy => copy.StopReason is null))
         {
-            if (copy.Missed!.First > 0) observer.Note($"{copy.Name}: {copy.Missed}. The copy goes on after them");
+            bool isNews = copy.Missed!.First > 0 && _reportedSkips.GetValueOrDefault(copy.Name) != copy.Missed;
+            if (isNews) observer.Note($"{copy.Name}: {copy.Missed}. The copy goes on after them, and deletes its earlier records, too");
+            _reportedSkips[copy.Name] = copy.Missed;
             copy.Missed = null;
         }
 

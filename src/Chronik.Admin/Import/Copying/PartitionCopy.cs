@@ -59,6 +59,9 @@ internal sealed class PartitionCopy(ImportRoute route)
     /// <summary>The copy has all that could be copied at this time, in milliseconds since 1970; 0 if it has never caught up.</summary>
     public long CaughtUpAtMs { get; set; }
 
+    /// <summary>True if the leader here has told a check that it misses an importer.</summary>
+    public bool IsAbandoned { get; set; }
+
     /// <summary>When the leader here must hear again that the partition has an importer.</summary>
     public Deadline ReportAt { get; set; }
 

@@ -29,7 +29,7 @@ internal sealed class ImportFinish(ImportClusters clusters, TimeSpan quiet, Veri
                 await ImportSurvey.VerifyAsync(topics, one => one.Topic is { IsImporting: true, IsCompacted: true }, verify));
         }
 
-        GroupsAhead groupsHere = await GroupsAhead.ReadAsync(clusters, names, note);
+        GroupsHere groupsHere = await GroupsHere.ReadAsync(clusters, names, note);
         await Task.Delay(quietAt.Left, clusters.Stop);
         topics = await ImportSurvey.WaitAsync(clusters, await ImportSurvey.ReadAsync(clusters, names), Missing, note);
         groupsHere.Check(topics);
@@ -37,7 +37,7 @@ internal sealed class ImportFinish(ImportClusters clusters, TimeSpan quiet, Veri
         foreach (ImportStatus topic in topics.Where(one => one.Topic.IsImporting)) await OpenAsync(topic);
 
         // All else comes afterwards, because producers wait for the opening, and a refused command must have moved no group.
-        foreach (string warning in topics.SelectMany(topic => topic.Warnings())) note(warning);
+        foreach (string warning in topics.SelectMany(topic => topic.Warnings()).Concat(groupsHere.Warnings(topics))) note(warning);
         foreach (string change in await SourceChanges.FindAsync(clusters, topics.Select(one => one.Topic))) note(change);
         foreach (SourceGroup group in await ListGroupsAsync(names)) await MoveAsync(group, topics);
     }

@@ -38,7 +38,7 @@ public sealed class ImportRemedyTests(ImportFixture import) : IClassFixture<Impo
         await import.PlantCopyAsync("needed", Batches("0 a 1,1 b 2"));
         await CommitAsync(import.Target, "slow", "needed", 1);
 
-        const string Reason = "offsets 2 to 4 before they were copied, and the group slow is only at offset 1.*offset 2.*--skip-deleted";
+        const string Reason = "offsets 2 to 4 before they were copied, and the group slow is at offset 1.*offset 2.*--skip-deleted";
         foreach (string command in (string[])["run", "status", "finish"]) await import.RefusedAsync($"{command} needed", Reason);
         await import.RefusedAsync("restart needed", "slow is at offset 1, and only the copy has the records before 2");
         Assert.Equal(["1", "2"], (await import.Target.Broker.ReadAsync("needed")).Select(record => record.Value));
@@ -47,6 +47,8 @@ public sealed class ImportRemedyTests(ImportFixture import) : IClassFixture<Impo
         await Eventually.TrueAsync(async () => (await import.RunAsync("status needed")).Code == 0);
         await import.CaughtUpAsync("needed");
         await import.AssertEqualAsync("needed", records: 1);
+        Answer status = await import.RunAsync("status needed");
+        Assert.Matches("slow is at offset 1, and the records before 5 are deleted.*group reset slow .*--to 5", status.Errors);
     }
 
     [Fact]

@@ -23,7 +23,9 @@ public sealed class ImportStatusTests(ImportFixture import) : IClassFixture<Impo
 
         await import.Source.OutputAsync("produce late", "x\ny");
 
-        await import.RefusedAsync("status late", "the source's record at offset 1 is not here");
+        await import.RefusedAsync("status late", "the source's record at offset 1 is not here, and the source ends at 3");
+        await import.Target.OutputAsync("topic config late chronik.import.ends=3");
+        await import.OutputAsync("status late");
     }
 
     [Fact]
@@ -40,7 +42,7 @@ public sealed class ImportStatusTests(ImportFixture import) : IClassFixture<Impo
 
         await import.OutputAsync("status undead --no-verify");
         foreach (string command in (string[])["status undead", "group cache"])
-            await import.RefusedAsync(command, "a key's last value differs: see offset 0. `chronik import restart`");
+            await import.RefusedAsync(command, "a key's last value differs: see offset 0 of the copy. `chronik import restart`");
         await CommitAsync(import.Target, "moved", "undead", 4); // Going back would not bring it the tombstone.
         await import.OutputAsync("restart undead");
         await import.CopyAsync("undead");
