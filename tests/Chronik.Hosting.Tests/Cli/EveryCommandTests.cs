@@ -41,7 +41,7 @@ public sealed class EveryCommandTests : IDisposable
         cluster demote 1 --cancel; cluster drain 1 --cancel; cluster remove 1 --cancel; cluster standby 1 --cancel
         topic create old -p 1 --profile source; group reset moved -t old --to end --execute --profile source
         import plan old --from source; import run old --from source; import status old --from source; import verify old --from source
-        import group moved --from source; import finish old --from source --quiet-for 0s
+        import restart old --from source; import group moved --from source; import finish old --from source --quiet-for 0s
         profile delete source; text completion --line chronik
         """;
 
