@@ -234,7 +234,11 @@ internal sealed class GroupChecker(GroupClients clients)
         long writes = host.Writes;
         IResponseMessage? again = null;
         host.Ask(request, version, answer => again = answer);
-        if (host.Writes != writes || again is null || Accepted(again)?.Epoch != epoch)
+
+        // While the first heartbeat waited for its commit, the leaders may have refused the new share group for lack of memory.
+        bool isRefusedAsNew = again is ShareGroupHeartbeatResponse { ErrorCode: (short)KafkaError.GroupMaxSizeReached }
+            && clients.HasLackedMemory && _groups[groupId].Members.Values.All(member => member.Has.Length == 0);
+        if (host.Writes != writes || again is null || (Accepted(again)?.Epoch != epoch && !isRefusedAsNew))
             throw new SimulationFailure($"a repeated heartbeat changes group {groupId}, or is refused: {_groups[groupId]}");
     }
 
