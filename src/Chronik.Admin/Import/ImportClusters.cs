@@ -35,9 +35,8 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
     {
         if (names.Count == 0)
         {
-            IEnumerable<string> all = (await Source.MetadataAsync(null)).Topics.Where(one => !one.IsInternal).Select(one => one.Name!);
-            return [.. (await DescribeAsync([.. all.Where(name => !name.StartsWith("__", StringComparison.Ordinal))]))
-                .Where(topic => !topic.IsUnknownToSource)];
+            string[] chosen = [.. (await ListTopicsAsync(Source)).Where(name => !IsCopiedOnlyByName(name))];
+            return [.. (await DescribeAsync(chosen)).Where(topic => !topic.IsUnknownToSource)];
         }
 
         IReadOnlyList<ImportTopic> topics = await DescribeAsync([.. names.Distinct()]);
@@ -47,10 +46,13 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
             : topics;
     }
 
+    /// <summary>The source's topics that an import of all topics leaves out, apart from its internal ones.</summary>
+    public async Task<IEnumerable<string>> FindLeftOutAsync() => (await ListTopicsAsync(Source)).Where(IsCopiedOnlyByName);
+
     /// <summary>The unfinished copies whose topics the source has deleted.</summary>
     public async Task<IEnumerable<ImportTopic>> FindOrphansAsync(IEnumerable<ImportTopic> ofSource)
     {
-        IEnumerable<string> here = (await Target.MetadataAsync(null)).Topics.Where(one => !one.IsInternal).Select(one => one.Name!);
+        IEnumerable<string> here = await ListTopicsAsync(Target);
         Dictionary<string, DescribedTopic> others = await DescribeCopiesAsync([.. here.Except(ofSource.Select(one => one.Name))]);
         string? cluster = (await Source.MetadataAsync([])).ClusterId;
         return others.Select(one => new ImportTopic(one.Key, cluster, Original: null, one.Value)).Where(topic => topic.IsOfSourceCluster);
@@ -73,6 +75,11 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
     /// <summary>Asks only the target. A topic that it lacks or refuses is left out.</summary>
     public async Task<Dictionary<string, DescribedTopic>> DescribeCopiesAsync(IReadOnlyCollection<string> names) =>
         (await DescribeAsync(Target, names, "this cluster")).Topics;
+
+    private static bool IsCopiedOnlyByName(string topic) => topic.StartsWith("__", StringComparison.Ordinal);
+
+    private static async Task<IEnumerable<string>> ListTopicsAsync(KafkaCluster cluster) =>
+        (await cluster.MetadataAsync(null)).Topics.Where(one => !one.IsInternal).Select(one => one.Name!);
 
     private static async Task<Described> DescribeAsync(KafkaCluster cluster, IReadOnlyCollection<string> names, string place)
     {

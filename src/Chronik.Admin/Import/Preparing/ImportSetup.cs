@@ -32,9 +32,7 @@ internal static class ImportSetup
     public static async Task NoteLeftOutAsync(ImportClusters clusters, IReadOnlyCollection<string> names, Action<string> note)
     {
         if (names.Count > 0) return;
-        IEnumerable<string> ordinary =
-            (await clusters.Source.MetadataAsync(null)).Topics.Where(one => !one.IsInternal).Select(one => one.Name!);
-        string[] left = [.. ordinary.Where(name => name.StartsWith("__", StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
+        string[] left = [.. (await clusters.FindLeftOutAsync()).Order(StringComparer.Ordinal)];
         if (left.Length > 0) note($"{string.Join(", ", left)}: a topic that begins with __ is copied only if you name it");
     }
 
