@@ -94,7 +94,7 @@ internal sealed record ImportTopic(string Name, string? SourceCluster, Described
     public IEnumerable<ImportRoute> Routes => Enumerable.Range(0, Math.Min(Original?.Partitions ?? 0, Copy?.Partitions ?? 0))
         .Select(index => new ImportRoute(new(Name, index), SourceId, IsCompacted, Original!.LeaderOf(index), Copy!.LeaderOf(index))
         {
-            // The source lacked a later partition then, so all its records are late.
+            // A partition that was added after the finish has no stored end, so all its records at the source are late.
             ImportedEnd = Copy.ImportedEnds.Length == 0 ? null : Copy.ImportedEnds.ElementAtOrDefault(index),
         });
 }

@@ -63,8 +63,8 @@ internal sealed class TopicLeaders(KafkaCluster cluster, string topic, TimeSpan 
 
     /// <summary>
     /// True if the known leader is older than an epoch that the reader has seen, so another broker may lead by now. If no broker names
-    /// a newer leader in time, the partition's log was truncated. So the answer becomes false shortly before the patience ends, because
-    /// <see cref="OnFailure"/> then starts the time again.
+    /// a newer leader in time, the partition's log was truncated. This method returns false shortly before the partition's timeout,
+    /// because <see cref="OnFailure"/> restarts the clock at the timeout.
     /// </summary>
     public bool MayBeReplaced(int partition, int seenEpoch) => _epochs.GetValueOrDefault(partition, seenEpoch) < seenEpoch
         && (!_failingSince.ContainsKey(partition) || FailingFor(partition) < patience * 0.8);

@@ -5,7 +5,7 @@ namespace Chronik.Groups;
 /// A storm and a deployment may have equally many rebalances, and all members may share one client id and one host. So a new member
 /// inherits the repeats of the member that it replaces. A deployment replaces each member once, and leaves all repeats at 1. In a storm,
 /// the replacement is replaced again and again. A client that crashes is back before its old session has expired, so its new member
-/// replaces nobody. The repeats of such a client are counted from its members that fell silent soon after they joined.
+/// has no member to replace. For such a client, the history counts the members that fell silent soon after they joined.
 /// </remarks>
 internal sealed class RebalanceHistory(string groupId)
 {

@@ -146,7 +146,7 @@ internal sealed class Importer(ImportClusters clusters, RunOptions options, IImp
         }
         catch (ClientException e) when (e is { Error: KafkaError.TopicAuthorizationFailed, Subject: { } topic } && _active.Contains(topic))
         {
-            // The topic may not get its new partitions. It must not keep the others from getting theirs.
+            // The importer stops the refused topic, so that the other topics still get their new partitions.
             _active.Remove(topic);
             observer.Stopped(topic, e.Message);
             return e.Message;

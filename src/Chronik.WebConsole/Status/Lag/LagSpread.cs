@@ -15,8 +15,8 @@ internal sealed class LagSpread(IReadOnlyList<long> writes, IReadOnlyList<long> 
 
     /// <summary>True if a partition gets several times as many records as the others do on average.</summary>
     /// <remarks>
-    /// A consumer's work grows with the records, however small they are. A node's load grows with the bytes, so the lists of partitions
-    /// mark what is hot by bytes (<see cref="ClusterTraffic"/>).
+    /// A consumer's work grows with the records, however small they are. A node's load grows with the bytes, so
+    /// <see cref="ClusterTraffic"/> uses bytes to mark a partition as hot in the lists of partitions.
     /// </remarks>
     public bool IsHotByRecords(int partition)
     {
