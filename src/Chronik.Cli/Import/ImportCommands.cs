@@ -83,11 +83,12 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
         {
             string[] names = await ChooseAsync(clusters, session.Get(topics));
             GroupsHere groupsHere = await GroupsHere.ReadAsync(clusters, names, session.PrintNote);
-            IReadOnlyList<ImportStatus> all = await ImportSurvey.ReadWithNextAsync(clusters, names, StatusPauseMax);
+            IReadOnlyList<ImportStatus> all =
+                await ImportSurvey.ReadWithNextAsync(clusters, names, StatusPauseMax, groupsHere.AllPositions);
             groupsHere.Check(all);
             if (VerifierOf(session, clusters, noVerify) is { } verify)
                 all = await ImportSurvey.VerifyAsync(all, one => one.MayMissTombstone, verify);
-            IReadOnlyList<SourceGroup> groups = await SourceGroup.ListAsync(clusters, names, session.PrintNote);
+            IReadOnlyList<SourceGroup> groups = await SourceGroup.ListAsync(clusters, names, session.PrintNote, groupsHere.AllPositions);
             ImportText.Print(session, new ImportOverview([.. all.Select(ImportRow.Of)], groups));
             foreach (string change in await SourceChanges.FindAsync(clusters, all.Select(one => one.Topic))) session.PrintNote(change);
             foreach (string warning in all.SelectMany(topic => topic.Warnings()).Concat(groupsHere.Warnings(all)))

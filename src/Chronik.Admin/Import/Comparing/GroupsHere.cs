@@ -6,10 +6,13 @@ namespace Chronik.Admin;
 /// <summary>Finds the groups here whose offsets lie outside an unfinished copy, so that they could skip records.</summary>
 internal sealed class GroupsHere(ILookup<TopicPartition, GroupPosition> positions)
 {
+    /// <summary>The positions of all groups, for a report that needs no newer ones; null if a position is unknown.</summary>
+    public IReadOnlyList<GroupPosition>? AllPositions { get; private init; }
+
     /// <summary>Call it before the source's ends are read, because a group may read on meanwhile.</summary>
     public static async Task<GroupsHere> ReadAsync(ImportClusters clusters, IEnumerable<string> topics, Action<string> note)
     {
-        IReadOnlyList<GroupPosition> positions = [];
+        IReadOnlyList<GroupPosition>? positions = null;
         List<string> hidden = [];
         try
         {
@@ -21,7 +24,7 @@ internal sealed class GroupsHere(ILookup<TopicPartition, GroupPosition> position
             note($"the positions of the groups here are not checked: {e.Message}");
         }
 
-        return new GroupsHere(positions.ToLookup(one => one.Partition));
+        return new GroupsHere((positions ?? []).ToLookup(one => one.Partition)) { AllPositions = hidden.Count == 0 ? positions : null };
     }
 
     /// <summary>Names the groups whose next records are deleted. With auto.offset.reset=latest, they would skip all others, too.</summary>

@@ -13,17 +13,18 @@ internal static class ImportSurvey
     public static async Task<IReadOnlyList<ImportStatus>> ReadAsync(ImportClusters clusters, IEnumerable<string> names)
     {
         using LeaderRequests source = LeaderRequests.ToSource(clusters);
-        return await ReadAsync(clusters, source, names);
+        return await ReadAsync(clusters, source, names, positionsHere: null);
     }
 
     /// <summary>As <see cref="ReadAsync(ImportClusters, IEnumerable{string})"/>, and also checks each partition's next batch.</summary>
     /// <param name="pauseMax">How long the source's quotas may pause the checks, before the rest is left out; null for no limit.</param>
+    /// <param name="positionsHere">Of all groups; null to list them if a check needs them.</param>
     public static async Task<IReadOnlyList<ImportStatus>> ReadWithNextAsync(
-        ImportClusters clusters, IEnumerable<string> names, TimeSpan? pauseMax = null)
+        ImportClusters clusters, IEnumerable<string> names, TimeSpan? pauseMax = null, IReadOnlyList<GroupPosition>? positionsHere = null)
     {
         using LeaderRequests source = LeaderRequests.ToSource(clusters);
         source.PauseMax = pauseMax;
-        IReadOnlyList<ImportStatus> all = await ReadAsync(clusters, source, names);
+        IReadOnlyList<ImportStatus> all = await ReadAsync(clusters, source, names, positionsHere);
         await CopyCheck.CheckNextAsync(source, all.SelectMany(topic => topic.Partitions));
         return all;
     }
@@ -83,7 +84,7 @@ internal static class ImportSurvey
     }
 
     private static async Task<IReadOnlyList<ImportStatus>> ReadAsync(
-        ImportClusters clusters, LeaderRequests source, IEnumerable<string> names)
+        ImportClusters clusters, LeaderRequests source, IEnumerable<string> names, IReadOnlyList<GroupPosition>? positionsHere)
     {
         using LeaderRequests target = LeaderRequests.ToTarget(clusters);
         RetryTimeout retries = clusters.Target.NewRetryTimeout();
@@ -98,7 +99,7 @@ internal static class ImportSurvey
             if (Unchecked(all) is not [var failed, ..])
             {
                 await MissedRecords.StopIfNeededAsync(
-                    clusters, [.. all.SelectMany(topic => topic.Partitions).Where(copy => copy.Missed is not null)]);
+                    clusters, [.. all.SelectMany(topic => topic.Partitions).Where(copy => copy.Missed is not null)], positionsHere);
                 return all;
             }
 

@@ -10,14 +10,16 @@ namespace Chronik.Admin;
 internal static class MissedRecords
 {
     /// <summary>Stops each copy whose <see cref="PartitionCopy.Missed"/> offsets a group here needs, or may need.</summary>
+    /// <param name="positionsHere">Of all groups; null to list them now.</param>
     /// <exception cref="ClientException">The groups' offsets are not all known at the moment.</exception>
-    public static async Task StopIfNeededAsync(ImportClusters clusters, IReadOnlyList<PartitionCopy> copies)
+    public static async Task StopIfNeededAsync(
+        ImportClusters clusters, IReadOnlyList<PartitionCopy> copies, IReadOnlyList<GroupPosition>? positionsHere = null)
     {
         if (copies.Count == 0) return;
         ClientException? hidden = null;
         IEnumerable<string> topics = copies.Select(copy => copy.Name.Topic);
-        IReadOnlyList<GroupPosition> all = await GroupPosition.ListAsync(clusters.Target, topics, OnRefusal);
-        ILookup<TopicPartition, GroupPosition> positions = all.ToLookup(one => one.Partition);
+        positionsHere ??= await GroupPosition.ListAsync(clusters.Target, topics, OnRefusal);
+        ILookup<TopicPartition, GroupPosition> positions = positionsHere.ToLookup(one => one.Partition);
         foreach (PartitionCopy copy in copies)
         {
             string consent = $"on from offset {copy.Missed!.Next}: `chronik import run {copy.Name.Topic} --skip-deleted`";

@@ -91,6 +91,7 @@ internal sealed class ImportFinish(ImportClusters clusters, TimeSpan quiet, Veri
     }
 
     /// <summary>The groups that have not moved. The topics are open by now, so a failure does not fail the command.</summary>
+    /// <remarks>The positions here are listed again, because a group may have started here since the check.</remarks>
     private async Task<IEnumerable<SourceGroup>> ListGroupsAsync(IEnumerable<string> topics)
     {
         try

@@ -9,7 +9,9 @@ namespace Chronik.Admin;
 internal sealed record SourceGroup(string Group, IReadOnlyList<string> Topics, bool IsShared, bool? IsRunning, bool IsMoved)
 {
     /// <param name="note">Is told of the groups whose offsets the source does not show. They may read the topics, too.</param>
-    public static async Task<IReadOnlyList<SourceGroup>> ListAsync(ImportClusters clusters, IEnumerable<string> topics, Action<string> note)
+    /// <param name="positionsHere">Of all groups; null to list them now.</param>
+    public static async Task<IReadOnlyList<SourceGroup>> ListAsync(
+        ImportClusters clusters, IEnumerable<string> topics, Action<string> note, IReadOnlyList<GroupPosition>? positionsHere = null)
     {
         string[] names = [.. topics];
         List<(string Group, KafkaError Error)> refused = [];
@@ -18,7 +20,8 @@ internal sealed record SourceGroup(string Group, IReadOnlyList<string> Topics, b
         foreach (IGrouping<KafkaError, string> alike in refused.GroupBy(one => one.Error, one => one.Group))
             note($"groups are left out, because the source does not show their offsets ({alike.Key}): {Words.FirstFew(alike)}");
 
-        Dictionary<(string, TopicPartition), long> here = (await GroupPosition.ListAsync(clusters.Target, names, (_, _) => { }))
+        positionsHere ??= await GroupPosition.ListAsync(clusters.Target, names, (_, _) => { });
+        Dictionary<(string, TopicPartition), long> here = positionsHere
             .ToDictionary(one => (one.Group.Group, one.Partition), one => one.Offset);
         List<SourceGroup> groups = [];
         foreach (IGrouping<GroupEntry, GroupPosition> positions in atSource.GroupBy(one => one.Group))
