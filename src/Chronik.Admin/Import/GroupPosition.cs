@@ -12,10 +12,15 @@ internal sealed record GroupPosition(GroupEntry Group, TopicPartition Partition,
     /// <summary>The positions of all groups of a cluster in some topics, sorted by group.</summary>
     /// <param name="refused">Is told of each group whose offsets are refused, or are not all known at the moment.</param>
     public static async Task<IReadOnlyList<GroupPosition>> ListAsync(
-        KafkaCluster cluster, IEnumerable<string> topics, Action<string, KafkaError> refused)
+        KafkaCluster cluster, IEnumerable<string> topics, Action<string, KafkaError> refused) =>
+        await ListAsync(cluster, await GroupListing.ListAsync(cluster), topics, refused);
+
+    /// <summary>The positions of groups that the caller has listed already.</summary>
+    public static async Task<IReadOnlyList<GroupPosition>> ListAsync(
+        KafkaCluster cluster, IEnumerable<GroupEntry> listed, IEnumerable<string> topics, Action<string, KafkaError> refused)
     {
         HashSet<string> wanted = [.. topics];
-        GroupEntry[] groups = [.. (await GroupListing.ListAsync(cluster)).DistinctBy(entry => entry.Group)];
+        GroupEntry[] groups = [.. listed.DistinctBy(entry => entry.Group)];
         Dictionary<string, GroupProgress> progress = await GroupListing.ProgressAsync(cluster, groups, refused);
         foreach ((string group, GroupProgress own) in progress)
         {

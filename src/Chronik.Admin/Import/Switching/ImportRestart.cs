@@ -57,10 +57,11 @@ internal sealed class ImportRestart(ImportClusters clusters, string name, Action
         // No broker lists the groups of a partition that has no leader.
         MetadataResponse.MetadataResponseTopic offsets = (await clusters.Target.MetadataAsync([TopicNames.ConsumerOffsets])).Topics[0];
         if (offsets.ErrorCode == 0) await clusters.Target.TopicAsync(TopicNames.ConsumerOffsets, offsets.ChoosePartitions(named: null));
-        IReadOnlyList<GroupPosition> positions = await GroupPosition.ListAsync(clusters.Target, [name], (group, error) =>
+        IReadOnlyList<GroupEntry> groups = await GroupListing.ListAsync(clusters.Target);
+        IReadOnlyList<GroupPosition> positions = await GroupPosition.ListAsync(clusters.Target, groups, [name], (group, error) =>
             throw Refusal.Of(group, error, "this cluster does not show the group's offsets, which a restart must check"));
         HashSet<string> readers = [.. positions.Where(one => one.Group.HasMembers).Select(one => one.Group.Group)];
-        foreach (GroupEntry group in (await GroupListing.ListAsync(clusters.Target)).Where(one => one.HasMembers))
+        foreach (GroupEntry group in groups.Where(one => one.HasMembers))
         {
             GroupRoster? roster = await GroupDescription.RosterAsync(clusters.Target, group.Group); // It may not have committed yet.
             if (roster?.Members.SelectMany(member => member.Partitions).Any(one => one.Topic == name) == true) readers.Add(group.Group);
