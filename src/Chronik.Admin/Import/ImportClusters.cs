@@ -5,6 +5,10 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Admin;
 
+/// <summary>The topics that a command works on.</summary>
+/// <param name="LeftOut">The source's topics that an import of all topics leaves out, apart from its internal ones.</param>
+internal sealed record TopicChoice(IReadOnlyList<ImportTopic> Topics, IReadOnlyList<string> LeftOut);
+
 /// <summary>The two clusters of an import (docs/decisions/import.md). The source is only read. Calls must not overlap.</summary>
 internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
 {
@@ -31,23 +35,22 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
 
     /// <summary>The named topics; without names, all of the source but its internal ones. Some may have a refusal.</summary>
     /// <exception cref="ClientException">The source lacks a named topic, or each of them is refused.</exception>
-    public async Task<IReadOnlyList<ImportTopic>> ChooseAsync(IReadOnlyCollection<string> names)
+    public async Task<TopicChoice> ChooseAsync(IReadOnlyCollection<string> names)
     {
         if (names.Count == 0)
         {
-            string[] chosen = [.. (await ListTopicsAsync(Source)).Where(name => !IsCopiedOnlyByName(name))];
-            return [.. (await DescribeAsync(chosen)).Where(topic => !topic.IsUnknownToSource)];
+            string[] all = [.. await ListTopicsAsync(Source)];
+            string[] leftOut = [.. all.Where(IsCopiedOnlyByName).Order(StringComparer.Ordinal)];
+            IReadOnlyList<ImportTopic> chosen = await DescribeAsync([.. all.Except(leftOut)]);
+            return new([.. chosen.Where(topic => !topic.IsUnknownToSource)], leftOut);
         }
 
         IReadOnlyList<ImportTopic> topics = await DescribeAsync([.. names.Distinct()]);
         if (topics.All(topic => topic.Refusal is not null)) throw new ClientException($"{topics[0].Name}: {topics[0].Refusal}");
         return topics.FirstOrDefault(topic => topic.IsUnknownToSource) is { } missing
             ? throw new ClientException($"{missing.Name}: the source has no such topic. `chronik import plan` lists its topics.")
-            : topics;
+            : new(topics, LeftOut: []);
     }
-
-    /// <summary>The source's topics that an import of all topics leaves out, apart from its internal ones.</summary>
-    public async Task<IEnumerable<string>> FindLeftOutAsync() => (await ListTopicsAsync(Source)).Where(IsCopiedOnlyByName);
 
     /// <summary>The unfinished copies whose topics the source has deleted.</summary>
     public async Task<IEnumerable<ImportTopic>> FindOrphansAsync(IEnumerable<ImportTopic> ofSource)

@@ -37,7 +37,7 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
 
     private static async Task<string[]> ChooseAsync(ImportClusters clusters, string[] names)
     {
-        IEnumerable<ImportTopic> topics = await clusters.ChooseAsync(names);
+        IEnumerable<ImportTopic> topics = (await clusters.ChooseAsync(names)).Topics;
         if (names.Length == 0) topics = topics.Concat(await clusters.FindOrphansAsync(topics));
         return [.. topics.Select(topic => topic.Name)];
     }
@@ -146,7 +146,7 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
         return WithAction(command, async (session, clusters) =>
         {
             TimeSpan time = session.Get(quiet) is { } text ? QuietTimeOf(text) : DefaultQuiet;
-            string[] names = [.. (await clusters.ChooseAsync(session.Get(topics))).Select(topic => topic.Name)];
+            string[] names = [.. (await clusters.ChooseAsync(session.Get(topics))).Topics.Select(topic => topic.Name)];
             await new ImportFinish(clusters, time, VerifierOf(session, clusters, noVerify), session.PrintNote).RunAsync(names);
             string[] fence = ["acl", "deny", "*", .. AclArguments.Of([.. names.Select(AclImport.Fence)]), .. _source.AsCluster(session)];
             session.PrintSuccess(

@@ -25,9 +25,10 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
 
     public async Task<ImportPlan> PlanAsync(IReadOnlyCollection<string> names)
     {
-        IReadOnlyList<ImportTopic> chosen = await ImportSetup.ChooseWithSchemasAsync(clusters, names, options, _notes.Add);
+        (IReadOnlyList<ImportTopic> chosen, IReadOnlyList<string> leftOut) =
+            await ImportSetup.ChooseWithSchemasAsync(clusters, names, options, _notes.Add);
         bool hasNoteOnSchemas = _notes.Count > 0 || chosen.Any(one => one is { Name: TopicNames.Schemas, Refusal: not null });
-        await ImportSetup.NoteLeftOutAsync(clusters, names, _notes.Add);
+        ImportSetup.NoteLeftOut(leftOut, _notes.Add);
         _notes.AddRange(await TryAsync("the source", () => SourceVersions.NotesAsync(clusters.Source)));
         foreach (IGrouping<string?, string> alike in chosen.GroupBy(one => one.Refusal, one => one.Name).Where(one => one.Key is not null))
             Note(alike, $"not copied: {alike.Key}");

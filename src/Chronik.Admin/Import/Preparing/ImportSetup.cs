@@ -8,7 +8,7 @@ namespace Chronik.Admin;
 internal static class ImportSetup
 {
     /// <summary>Adds the registry's topic to the chosen ones, because records name their schemas by id.</summary>
-    public static async Task<IReadOnlyList<ImportTopic>> ChooseWithSchemasAsync(
+    public static async Task<TopicChoice> ChooseWithSchemasAsync(
         ImportClusters clusters, IReadOnlyCollection<string> names, CopyOptions options, Action<string> note)
     {
         await SourceVersions.RequireAsync(clusters.Source);
@@ -19,21 +19,19 @@ internal static class ImportSetup
             note($"schemas: if the source has any, their copy needs Read and DescribeConfigs on the topic {TopicNames.Schemas} there");
         bool addsSchemas = names.Count > 0 && error is not (KafkaError.UnknownTopicOrPartition or KafkaError.TopicAuthorizationFailed);
         if (!addsSchemas || names.Contains(TopicNames.Schemas)) return await clusters.ChooseAsync(names);
-        IReadOnlyList<ImportTopic> topics = await clusters.ChooseAsync([TopicNames.Schemas, .. names]);
+        TopicChoice choice = await clusters.ChooseAsync([TopicNames.Schemas, .. names]);
 
         // The user has given up the ACLs of the named topics only.
-        ImportTopic schemas = topics.First(topic => topic.Name == TopicNames.Schemas);
-        if (options.CopiesAcls || schemas.Copy is not null || !await AclImport.MayOpenAsync(clusters, schemas.Name)) return topics;
+        ImportTopic schemas = choice.Topics.First(topic => topic.Name == TopicNames.Schemas);
+        if (options.CopiesAcls || schemas.Copy is not null || !await AclImport.MayOpenAsync(clusters, schemas.Name)) return choice;
         note($"schemas: not copied, because the source may protect them, and no ACL does so here. Import {schemas.Name} by name");
-        return [.. topics.Where(topic => topic.Name != schemas.Name)];
+        return choice with { Topics = [.. choice.Topics.Where(topic => topic.Name != schemas.Name)] };
     }
 
     /// <summary>Names the ordinary topics that an import of all topics leaves out.</summary>
-    public static async Task NoteLeftOutAsync(ImportClusters clusters, IReadOnlyCollection<string> names, Action<string> note)
+    public static void NoteLeftOut(IReadOnlyList<string> topics, Action<string> note)
     {
-        if (names.Count > 0) return;
-        string[] left = [.. (await clusters.FindLeftOutAsync()).Order(StringComparer.Ordinal)];
-        if (left.Length > 0) note($"{string.Join(", ", left)}: a topic that begins with __ is copied only if you name it");
+        if (topics.Count > 0) note($"{string.Join(", ", topics)}: a topic that begins with __ is copied only if you name it");
     }
 
     /// <summary>Returns the topics to copy. The observer hears of all others.</summary>
@@ -41,8 +39,8 @@ internal static class ImportSetup
         ImportClusters clusters, IReadOnlyCollection<string> names, CopyOptions options, IImportObserver observer)
     {
         Action<string> note = observer.Note;
-        IReadOnlyList<ImportTopic> chosen = await ChooseWithSchemasAsync(clusters, names, options, note);
-        await NoteLeftOutAsync(clusters, names, note);
+        (IReadOnlyList<ImportTopic> chosen, IReadOnlyList<string> leftOut) = await ChooseWithSchemasAsync(clusters, names, options, note);
+        NoteLeftOut(leftOut, note);
         foreach (ImportTopic refused in chosen.Where(one => one.Refusal is not null)) observer.Stopped(refused.Name, refused.Refusal!);
         ImportTopic[] topics = [.. chosen.Where(one => one.Refusal is null)];
         foreach (ImportStatus one in await ImportSurvey.ReadAsync(clusters, topics.Where(one => one.IsOrdinary).Select(one => one.Name)))
