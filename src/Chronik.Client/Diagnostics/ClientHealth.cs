@@ -12,6 +12,9 @@ internal sealed class ClientHealth
     // Failures expire: an application that is not ready gets no requests, so no write could prove that it works again.
     private static readonly TimeSpan Retention = TimeSpan.FromSeconds(30);
 
+    // Not the client's timeout: a load balancer waits only a few seconds for a health check.
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
+
     private readonly ConcurrentDictionary<(string Topic, int? Partition), Problem> _writeProblems = new();
     private volatile Problem? _readProblem;
     private Deadline _nextCleaning;
@@ -54,9 +57,9 @@ internal sealed class ClientHealth
     }
 
     /// <summary>Also tests whether a broker accepts a new connection.</summary>
-    public async Task<HealthCheckResult> CheckAsync(IDialer dialer, TimeSpan timeout, CancellationToken stop)
+    public async Task<HealthCheckResult> CheckAsync(IDialer dialer, CancellationToken stop)
     {
-        string? problem = await BrokerProbe.FindProblemAsync(dialer, timeout, stop).ConfigureAwait(false);
+        string? problem = await BrokerProbe.FindProblemAsync(dialer, ProbeTimeout, stop).ConfigureAwait(false);
         return problem is null ? FindProblem() ?? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(problem);
     }
 

@@ -134,6 +134,6 @@ internal sealed class ClientRegistration(string name)
     private sealed class Health(ClientCluster cluster) : IHealthCheck
     {
         public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-            cluster.Health.CheckAsync(cluster.Dialer, cluster.Options.AnswerTimeout, cancellationToken);
+            cluster.Health.CheckAsync(cluster.Dialer, cancellationToken);
     }
 }

@@ -46,7 +46,7 @@ internal sealed class ExternalCluster(string bootstrapServers, RemoteChronikOpti
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "chronik", Producers.StopAsync);
     }
 
-    public Task<HealthCheckResult> CheckHealthAsync(CancellationToken stop) => Health.CheckAsync(Dialer, IDialer.AnswerTimeout, stop);
+    public Task<HealthCheckResult> CheckHealthAsync(CancellationToken stop) => Health.CheckAsync(Dialer, stop);
 
     public Task<TopicInfo?> FindTopicAsync(KafkaCluster connections, string name) => TopicLookup.FindAsync(connections, name);
 
