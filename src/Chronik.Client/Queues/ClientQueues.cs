@@ -18,6 +18,7 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
         {
             WorkerName = cluster.Options.WorkerName,
             Order = options.OrderByKey ? OrderOf(group, options) : null,
+            RecreateTopic = cluster.IsConfigured(topic) ? stop => RecreateTopicAsync(topic, stop) : null,
         };
         Traces traces = cluster.TracesOf(topic, group);
         SiblingLog siblings = new($"group {group}", topic, log.Inform);
@@ -64,6 +65,20 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
         GroupSetup group = new(share.Topic, share.Group, options.GroupSettings, cluster.Options.User, log.Warn) { Order = share.Order };
         await cluster.TryCreateTopicAsync(connections, share.Topic, needsSettings: false);
         if (options.ConfigureGroup) await group.ApplyAsync(connections);
+    }
+
+    private async Task RecreateTopicAsync(string topic, CancellationToken stop)
+    {
+        using KafkaCluster connections = new(cluster.Dialer, cluster.Options.AnswerTimeout, stop);
+        try
+        {
+            await cluster.TryCreateTopicAsync(connections, topic, needsSettings: false);
+        }
+        catch (ChronikStartException e)
+        {
+            // The worker must not stop for this refusal, because an administrator may still create the topic.
+            throw new ClientException(e.Message) { IsTemporary = true };
+        }
     }
 
     private JobCall Read<T>(

@@ -1,3 +1,5 @@
+using Chronik.Model;
+
 namespace Chronik.Client;
 
 /// <summary>
@@ -73,7 +75,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         Task heartbeats = StayInGroupAsync(cluster, member, stop);
         while (!stop.IsCancellationRequested)
         {
-            await AttemptAsync(FollowLeadersAsync, stop);
+            await AttemptAsync(FollowLeadersOrRecreateAsync, stop);
             if (await _lookups.PauseAsync(Rounds.PauseMax, stop)) leaders.Invalidate();
             else NoteGoodRound();
 
@@ -94,6 +96,19 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         if (Locks.HasAnswers) WarnOfLastAnswers();
         await heartbeats;
         await member.LeaveAsync().Quietly(); // If this fails, the coordinator removes the member after its session timeout.
+
+        async Task FollowLeadersOrRecreateAsync()
+        {
+            try
+            {
+                await FollowLeadersAsync();
+            }
+            catch (ClientException e) when (e.Error == KafkaError.UnknownTopicOrPartition && options.RecreateTopic is { } recreate)
+            {
+                await recreate(stop);
+                FindLeaders();
+            }
+        }
 
         async Task FollowLeadersAsync()
         {

@@ -19,6 +19,9 @@ internal sealed record ShareOptions(string Topic, string Group, int MaxJobs, Tim
     /// <summary>Null unless the application relies on each key's order. The member then joins only a group that keeps it.</summary>
     public GroupOrder? Order { get; init; }
 
+    /// <summary>Creates the topic again after it was deleted; null to wait for someone else to do that.</summary>
+    public Func<CancellationToken, Task>? RecreateTopic { get; init; }
+
     /// <summary>The beginning of the member's id; null for the machine and the process.</summary>
     public string? WorkerName { get; init; }
 }

@@ -1,4 +1,6 @@
 using Chronik.Cli.Tests;
+using Chronik.Hosting.Tests;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Chronik.Client.Tests;
 
@@ -19,6 +21,42 @@ public sealed class TopicLifeTests(BrokerFixture broker) : IClassFixture<BrokerF
         Assert.Equal(1, await client.PutAsync("prices", "tea", "new", 0));
         using KafkaCluster cluster = new(client.Cluster.Dialer, Eventually.Timeout, default);
         Assert.Equal(3, (await cluster.TopicAsync("prices")).Partitions.Count);
+    }
+
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task A_running_queue_creates_its_deleted_topic_of_the_options_again()
+    {
+        await using WorkerApp app = await ClientApp.StartAsync(
+            Servers, chronik => chronik.AddQueue<Mail, MailHandler>("invoices", "printers"), "chronik:Topics:invoices=3");
+        await broker.OutputAsync("produce invoices", """{"text":"old"}""");
+        await app.NextJobAsync();
+
+        await broker.OutputAsync("topic delete invoices --yes");
+
+        using KafkaCluster cluster = new(new ExternalDialer(Servers, new ChronikClientOptions()), Eventually.Timeout, default);
+        await Eventually.GetAsync(() => StartTopics.ExistsAsync(cluster, "invoices"), exists => exists);
+        Assert.Equal(3, (await cluster.TopicAsync("invoices")).Partitions.Count);
+        await broker.OutputAsync("produce invoices", """{"text":"new"}""");
+        Assert.Equal("new", (await app.NextJobAsync()).Value.Text);
+    }
+
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task A_running_queue_goes_on_waiting_for_a_deleted_topic_that_it_cannot_create()
+    {
+        await broker.Broker.CreateTopicAsync("parcels");
+        await using WorkerApp app = await ClientApp.StartAsync(
+            Servers, chronik => chronik.AddQueue<Mail, MailHandler>("parcels", "packers"),
+            "chronik:Topics:parcels=1", "chronik:TopicSettings:parcels:no.such.setting=1");
+        await broker.OutputAsync("produce parcels", """{"text":"old"}""");
+        await app.NextJobAsync();
+
+        await broker.OutputAsync("topic delete parcels --yes");
+
+        await TestQueue.AwaitProblemAsync(app, HealthStatus.Unhealthy, "The topic parcels was not created");
+        await broker.OutputAsync("produce parcels", """{"text":"new"}""");
+        Assert.Equal("new", (await app.NextJobAsync()).Value.Text);
     }
 
     [Fact]
