@@ -9,10 +9,10 @@ internal sealed class JobQueue
 {
     private readonly Lock _lock = new();
     private readonly Signal _changed = new();
-    private readonly Suspects _suspects = new(SuspectTurn.OfProcess, TimeProvider.System);
     private readonly FailureStreak _failures = new(TimeProvider.System);
     private readonly ShareOptions _options;
     private readonly Action<string> _warn;
+    private readonly Suspects _suspects;
     private readonly JobPlaces _places;
     private readonly HungJobs _hung;
     private readonly PostponedJobs _postponed;
@@ -22,6 +22,7 @@ internal sealed class JobQueue
     {
         (_options, _warn) = (options, warn);
         Locks = new(_lock, _changed);
+        _suspects = new(SuspectTurn.OfProcess, TimeProvider.System) { LateAfter = options.MayCollectJobs ? options.MaxLockTime / 2 : null };
         _places = new(options, Locks, _suspects);
         _hung = new(options, warn);
         _postponed = new(options, warn);
@@ -214,7 +215,8 @@ internal sealed class JobQueue
 
             int abandoned = _hung.Abandon();
             _places.Vacate(abandoned);
-            if (abandoned > 0 || _places.IsSuspectWaiting) _changed.Set();
+            bool mayBeginBesideSuspect = _places.Waiting > 0 && _suspects.IsAnswerLate;
+            if (abandoned > 0 || _places.IsSuspectWaiting || mayBeginBesideSuspect) _changed.Set();
         }
     }
 

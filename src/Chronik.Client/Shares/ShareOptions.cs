@@ -22,6 +22,9 @@ internal sealed record ShareOptions(string Topic, string Group, int MaxJobs, Tim
     /// <summary>Creates the topic again after it was deleted; null to wait for someone else to do that.</summary>
     public Func<CancellationToken, Task>? RecreateTopic { get; init; }
 
+    /// <summary>True if the application may hold its answers back until it has more jobs, as an actor can.</summary>
+    public bool MayCollectJobs { get; init; }
+
     /// <summary>The beginning of the member's id; null for the machine and the process.</summary>
     public string? WorkerName { get; init; }
 }

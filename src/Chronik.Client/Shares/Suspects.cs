@@ -22,7 +22,7 @@ internal sealed class Suspects(SuspectTurn turn, TimeProvider time)
 
     private readonly HashSet<JobKey> _failedHere = [];
     private readonly Queue<JobKey> _failedInOrder = new();
-    private readonly HashSet<Job> _lastDeliveries = []; // Those that run.
+    private readonly Dictionary<Job, long> _lastDeliveries = []; // Those that run, with the timestamp of their begin.
     private Job? _runningSuspect;
     private long? _waitsSince;
     private long? _lenientSince;
@@ -33,16 +33,27 @@ internal sealed class Suspects(SuspectTurn turn, TimeProvider time)
     /// <summary>The group's share.delivery.count.limit. Without one, no record is a suspect.</summary>
     public int? DeliveryLimit { get; set; }
 
-    public bool IsOneRunning => _runningSuspect is not null;
+    /// <summary>How long a last delivery may run before its answer counts as late; null for no limit.</summary>
+    public TimeSpan? LateAfter { get; init; }
+
+    /// <summary>
+    /// While this is true, no record runs alone. The application may answer only when it has more jobs. Without them, the last delivery
+    /// would reach MaxLockTime, and fail.
+    /// </summary>
+    public bool IsAnswerLate => LateAfter is { } limit && _lastDeliveries.Values.Any(began => !IsRecent(began, limit));
+
+    public bool IsOneRunning => _runningSuspect is not null && !IsAnswerLate;
 
     private bool HasWaitedEnough => _waitsSince is not null && !IsRecent(_waitsSince, Patience);
 
-    public bool Includes(Job job) => IsLastDelivery(job) && !IsRecent(_outageSeenAt, OutageTime) && !_failedHere.Contains(job.Key);
+    public bool Includes(Job job) =>
+        IsLastDelivery(job) && !IsRecent(_outageSeenAt, OutageTime) && !_failedHere.Contains(job.Key) && !IsAnswerLate;
 
     /// <summary>True if a suspect cannot begin yet. The member then acquires nothing until one could.</summary>
     /// <param name="otherJobs">How many jobs would run beside it.</param>
     public bool MustMakeRoom(Job suspect, int otherJobs)
     {
+        if (IsAnswerLate) return _isMakingRoom = false;
         if (otherJobs > 0) NoteWaiting();
         _isMakingRoom = true;
         return _isMakingRoom = IsMakingRoom(otherJobs) || !turn.TryTake(this, suspect);
@@ -51,7 +62,7 @@ internal sealed class Suspects(SuspectTurn turn, TimeProvider time)
     /// <inheritdoc cref="MustMakeRoom" path="/param"/>
     public bool IsMakingRoom(int otherJobs)
     {
-        if (!_isMakingRoom) return false;
+        if (!_isMakingRoom || IsAnswerLate) return _isMakingRoom = false;
         if (otherJobs > 0) _waitsSince ??= time.GetTimestamp(); // A job may have begun while another queue had the turn.
         bool isStrict = !IsRecent(_lenientSince, LenientTime);
         if (isStrict && otherJobs > 0 && HasWaitedEnough) _lenientSince = time.GetTimestamp();
@@ -68,7 +79,7 @@ internal sealed class Suspects(SuspectTurn turn, TimeProvider time)
 
     public void OnBegun(Job job)
     {
-        if (IsLastDelivery(job)) _lastDeliveries.Add(job);
+        if (IsLastDelivery(job)) _lastDeliveries[job] = time.GetTimestamp();
         if (!job.IsSuspect) return;
         _runningSuspect = job;
         _waitsSince = null;

@@ -56,7 +56,12 @@ public static class ChronikShareSubscription
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxRecords);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxLockTime, TimeSpan.FromSeconds(1));
-        ShareOptions options = new(topic, group, maxRecords, maxLockTime) { AddsIsolation = true, Order = orderByKey ? new(group) : null };
+        ShareOptions options = new(topic, group, maxRecords, maxLockTime)
+        {
+            AddsIsolation = true,
+            MayCollectJobs = true,
+            Order = orderByKey ? new(group) : null,
+        };
         return Akka.Actor.Props.Create(() => new ShareActor(options, messages));
     }
 }

@@ -1,4 +1,7 @@
+using System.Text.RegularExpressions;
+using Akka.Actor;
 using Chronik.Cli.Tests;
+using Chronik.Hosting;
 using Chronik.Hosting.Tests;
 
 namespace Chronik.Client.Tests;
@@ -92,6 +95,24 @@ public sealed class LastDeliveryTests(BrokerFixture broker) : IClassFixture<Brok
         ended.SetResult();
     }
 
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task An_actor_that_answers_several_records_together_gets_them_before_a_last_delivery_runs_out()
+    {
+        await _queue.CreateAsync(TwoDeliveries);
+        await _queue.AddAsync("a", "b", "c");
+        await broker.OutputAsync($"consume {_queue.Name} --share-group {_queue.Name} -n 3 --release");
+        await using RemoteApp app = await RemoteApp.StartAsync(akka => akka.WithRemoteChronik(_queue.Servers));
+        Props jobs = ChronikShareSubscription.Props<string>(_queue.Name, _queue.Name, 3, TimeSpan.FromSeconds(10));
+
+        app.System.ActorOf(Props.Create(() => new Collector(jobs, 3, app)));
+
+        Assert.Equal("a2 b2 c2", await app.NextAsync<string>());
+        await Eventually.GetAsync(
+            () => broker.OutputAsync($"group describe {_queue.Name} --json"), text => Regex.IsMatch(text, "\"lag\": ?0"));
+        Assert.Equal("", await broker.OutputAsync($"consume dlq.{_queue.Name}"));
+    }
+
     private int CountAnswers() => broker.Broker.Requests.Count(request => request.Api == "ShareAcknowledge");
 
     private async Task<WorkerApp> FreeSuspectBesideAsync(Task longJob)
@@ -104,6 +125,23 @@ public sealed class LastDeliveryTests(BrokerFixture broker) : IClassFixture<Brok
         WorkerApp busy = await _queue.StartAsync(_ => longJob, places: 8);
         await Eventually.TrueAsync(() => _queue.Runs == "long1");
         return busy;
+    }
+
+    /// <summary>An actor that answers only when it has a number of records.</summary>
+    private sealed class Collector : ReceiveActor
+    {
+        public Collector(Props jobs, int count, RemoteApp app)
+        {
+            List<Received<string>> collected = [];
+            Context.ActorOf(jobs);
+            Receive<Received<string>>(job =>
+            {
+                collected.Add(job);
+                if (collected.Count < count) return;
+                collected.ForEach(one => Sender.Tell(one.Ack));
+                app.Add(string.Join(' ', collected.Select(one => $"{one.Value}{one.DeliveryCount}").Order(StringComparer.Ordinal)));
+            });
+        }
     }
 
     /// <summary>A member that takes a job, and leaves without an answer.</summary>

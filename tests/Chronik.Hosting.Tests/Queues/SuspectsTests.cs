@@ -69,5 +69,57 @@ public sealed class SuspectsTests
         Assert.True(_suspects.Includes(JobAt(0, delivery: 5)));
     }
 
+    [Fact]
+    public void No_record_runs_alone_while_the_answer_to_a_last_delivery_is_late()
+    {
+        Suspects suspects = new(new SuspectTurn(_time), _time) { DeliveryLimit = 5, LateAfter = TimeSpan.FromMinutes(2) };
+        Job next = JobAt(0, delivery: 5);
+        _suspect.IsSuspect = true;
+        suspects.OnBegun(_suspect);
+        _time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal((true, true, true), (suspects.IsOneRunning, suspects.Includes(next), suspects.MustMakeRoom(next, otherJobs: 1)));
+        _time.Advance(TimeSpan.FromMinutes(1));
+        Assert.False(suspects.IsMakingRoom(otherJobs: 1));
+        Assert.Equal((false, false, false), (suspects.IsOneRunning, suspects.Includes(next), suspects.MustMakeRoom(next, otherJobs: 1)));
+        suspects.OnStopped(_suspect);
+        Assert.True(suspects.Includes(next));
+    }
+
+    [Fact]
+    public void The_wait_for_a_job_that_began_during_the_turn_of_another_queue_ends()
+    {
+        SuspectTurn turn = new(_time);
+        Suspects waiting = new(turn, _time) { DeliveryLimit = 5 };
+        Job ofOtherQueue = JobAt(0, delivery: 5);
+        ofOtherQueue.Lock.Holder = IdleReader();
+        turn.TryTake(_suspects, ofOtherQueue);
+        Assert.True(waiting.MustMakeRoom(_suspect, otherJobs: 0));
+        ofOtherQueue.Lock.Holder = null;
+        Assert.True(waiting.IsMakingRoom(otherJobs: 1));
+        _time.Advance(Suspects.Patience);
+        Assert.False(waiting.IsMakingRoom(otherJobs: 1));
+    }
+
+    [Fact]
+    public void A_waiting_suspect_is_not_given_up_after_the_time_of_other_jobs()
+    {
+        JobPlaces places = new(new ShareOptions("mails", "mailers", 2, MaxLockTime: TimeSpan.Zero), new(new(), new()), _suspects);
+        Job other = JobAt(0, delivery: 1);
+        foreach (Job job in (Job[])[other, _suspect])
+        {
+            places.TryAdmit(job, mayReturn: false);
+            places.Enqueue(job);
+        }
+
+        Assert.Equal((true, false), (other.GiveUpAt.HasPassed, _suspect.GiveUpAt.HasPassed));
+    }
+
+    private static ShareLeaderReader IdleReader()
+    {
+        ExternalDialer unused = new("127.0.0.1:1", new ChronikClientOptions());
+        ShareOptions options = new("mails", "mailers", 1, ShareOptions.DefaultMaxLockTime);
+        return new(new ShareConsumer(unused, Eventually.Timeout, options, _ => { }, _ => { }), Guid.Empty);
+    }
+
     private static Job JobAt(long offset, int delivery) => new(Guid.Empty, new ReadRecord(0, offset, null, null, [], 0), delivery);
 }
