@@ -94,6 +94,18 @@ public sealed class JobTests(BrokerFixture broker) : IClassFixture<BrokerFixture
     }
 
     [Fact]
+    public async Task A_handler_that_returns_because_it_was_cancelled_has_not_done_its_job()
+    {
+        await FillAsync("unfinished");
+        using IHost host =
+            await StartAsync(async (_, _, stop) => await Task.Delay(-1, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing));
+        await Eventually.TrueAsync(() => Runs == "unfinished1");
+        using CancellationTokenSource patience = new(TimeSpan.FromSeconds(1));
+        await host.StopAsync(patience.Token);
+        Assert.Equal("unfinished\n", await RestAsync());
+    }
+
+    [Fact]
     public async Task A_job_whose_deserializer_fails_waits_without_losing_a_delivery_or_holding_up_others()
     {
         await FillAsync("new old");
