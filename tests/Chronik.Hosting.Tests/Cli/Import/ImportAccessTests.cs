@@ -187,6 +187,43 @@ public sealed class ImportAccessTests(BrokerFixture cli) : IClassFixture<BrokerF
         Assert.DoesNotMatch("auditor", await HereAsync("acl list"));
     }
 
+    [Fact]
+    public async Task A_refused_topic_fails_the_comparison_and_the_others_are_still_compared()
+    {
+        await ThereAsync("topic create plain secret -p 1");
+        await using RunningImport running = Import("plain");
+        await AppearsAsync("plain");
+        await ThereAsync("acl allow mover --operation Describe --topic secret");
+
+        Answer answer = await cli.RunAsync($"import verify {From} -b {_target.BootstrapServers}");
+
+        Assert.NotEqual(0, answer.Code);
+        Assert.Equal("plain\t0\tequal\n", answer.Output);
+        Assert.Matches("secret: .*the source refuses DescribeConfigs", answer.Errors);
+    }
+
+    [Fact]
+    public async Task A_group_whose_offsets_are_refused_is_named_and_prevents_a_restart()
+    {
+        await using ChronikBroker guarded = await StartAsync(superUser: "admin", users: ["admin", "mover"]);
+        string here = $"-b {guarded.BootstrapServers} --profile {_profile}";
+        await ThereAsync("topic create wages -p 1");
+        await _source.ProduceAsync("wages", key: null, "a");
+        await using RunningImport running = new(stop => cli.RunAsync($"import run wages --no-acls {From} {here}", stop: stop));
+        await Eventually.TrueAsync(async () => (await cli.RunAsync($"import verify wages {From} {here}")).Output == "wages\t1\tequal\n");
+        await ThereAsync("consume wages --group payroll");
+        await cli.OutputAsync($"consume wages --group audit {here}");
+        await ThereAsync("acl allow other --operation Read --group payroll");
+        await cli.OutputAsync($"acl allow other --operation Read --group audit {here}");
+
+        Answer status = await cli.RunAsync($"import status wages {From} {here}");
+
+        Assert.Equal(0, status.Code);
+        Assert.Matches("not shown, and not checked: audit", status.Errors);
+        Assert.Matches("the source does not show their offsets .*: payroll", status.Errors);
+        await cli.RefusedAsync($"import restart wages {From} {here}", "audit.*which a restart must check");
+    }
+
     private static Task<ChronikBroker> StartAsync(string superUser, string[] users, bool isOpen = true) =>
         ChronikBroker.StartAsync(options =>
         {
