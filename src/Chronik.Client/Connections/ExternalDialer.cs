@@ -17,6 +17,8 @@ internal sealed class ExternalDialer(string bootstrapServers, ChronikConnectionO
 
     public TimeSpan ConnectTimeout { get; init; } = IDialer.AnswerTimeout;
 
+    public TimeSpan GetLoginTimeout => options.GetLogin is null ? TimeSpan.Zero : ConnectTimeout;
+
     public RefusalGrace Grace { get; init; } = new(TimeProvider.System);
 
     /// <summary>
@@ -30,7 +32,7 @@ internal sealed class ExternalDialer(string bootstrapServers, ChronikConnectionO
     public string AdviceForNamed => "The cluster names this address for a broker (advertised.listeners, chronik --advertise).";
 
     private LoginSource Logins => LazyInitializer.EnsureInitialized(
-        ref _logins, () => new(options.GetLogin!, options.SaslMechanism, ConnectTimeout, problem => Warn?.Invoke(problem)));
+        ref _logins, () => new(options.GetLogin!, options.SaslMechanism, GetLoginTimeout, problem => Warn?.Invoke(problem)));
 
     public string AddressOf(int id, string host, int port)
     {

@@ -6,6 +6,9 @@ internal interface IDialer
     /// <summary>For applications, a broker that is silent for this time counts as lost.</summary>
     static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(15);
 
+    /// <summary>How long the application's own code may take to provide a login.</summary>
+    TimeSpan GetLoginTimeout => TimeSpan.Zero;
+
     /// <summary>The addresses to ask first.</summary>
     IEnumerable<string> First { get; }
 

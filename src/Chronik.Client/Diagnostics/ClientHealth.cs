@@ -59,7 +59,7 @@ internal sealed class ClientHealth
     /// <summary>Also tests whether a broker accepts a new connection.</summary>
     public async Task<HealthCheckResult> CheckAsync(IDialer dialer, CancellationToken stop)
     {
-        string? problem = await BrokerProbe.FindProblemAsync(dialer, ProbeTimeout, stop).ConfigureAwait(false);
+        string? problem = await BrokerProbe.FindProblemAsync(dialer, ProbeTimeout + dialer.GetLoginTimeout, stop).ConfigureAwait(false);
         return problem is null ? FindProblem() ?? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(problem);
     }
 

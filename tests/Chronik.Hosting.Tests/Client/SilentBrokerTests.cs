@@ -31,6 +31,18 @@ public sealed class SilentBrokerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    public async Task The_health_check_adds_the_time_that_GetLogin_may_take()
+    {
+        ChronikClientOptions options = new() { Tls = true, GetLogin = _ => throw new InvalidOperationException("TLS comes first") };
+        ExternalDialer dialer = new(Address, options) { ConnectTimeout = TimeSpan.FromSeconds(4) };
+
+        HealthCheckResult result = await new ClientHealth().CheckAsync(dialer, CancellationToken.None);
+
+        Assert.Contains("4 s", result.Description); // The connection's own limit has ended the check.
+    }
+
+    [Fact]
     public async Task A_caller_with_a_short_timeout_waits_no_longer_for_the_first_answer()
     {
         ExternalDialer dialer = new(Address, new ChronikClientOptions()) { ConnectTimeout = TimeSpan.FromHours(1) };
