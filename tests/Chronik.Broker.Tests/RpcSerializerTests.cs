@@ -52,12 +52,14 @@ public sealed class RpcSerializerTests : IAsyncLifetime
         new LeadersTransferred([new ItemResult(KafkaError.PreferredLeaderNotAvailable, "why")]),
         new NodeStopping(new NodeId(2)),
         DescribeNode.Instance,
+        new DescribeNode { WithSizes = true },
         new NodeDescribed(
             "1.2.3", new DiskStatus("/data", 9, 8, null), [new MoveProgress(Topic, 3, 5, 7)],
             [new TransferStatus("t", 1, new NodeId(1), new NodeId(2), IsWaiting: true, 5, 6, 1.5)])
         {
             Standby = new StandbyStatus(1.5, 7),
             Unfilled = [new(Topic, 3)],
+            Sizes = [new(Topic, new Dictionary<int, long> { [3] = 1024 })],
         },
         DescribeEndOffsets.Instance,
         new DescribeEndOffsets { Partitions = [new PartitionId(Topic, 3)] },

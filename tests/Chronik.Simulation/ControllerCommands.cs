@@ -27,7 +27,10 @@ internal sealed class ControllerCommands(ReplicaHost host)
     public void Balance()
     {
         MetadataImage image = host.Metadata!.Image;
-        BalancerInput input = new() { Settings = host.Sim.Decisions.Settings };
+        // Every second partition counts as small, so that the number of moves at once varies.
+        IEnumerable<PartitionId> small = image.Topics.Values.SelectMany(
+            topic => Enumerable.Range(0, topic.Partitions.Length / 2).Select(half => new PartitionId(topic.Id, (2 * half) + 1)));
+        BalancerInput input = new() { Settings = host.Sim.Decisions.Settings, Weights = new(small.ToDictionary(id => id, _ => 0L)) };
         IReadOnlyList<BalancerMove> moves = Balancer.Next(image, input, BalancerScope.All, moves: 2, leaders: 4);
         if (moves.Count == 0) return;
         if (host.Sim.Trace.IsOn) host.Line($"balances: {string.Join(", ", moves)}");

@@ -11,6 +11,9 @@ internal interface IAdminMessage : IRpcMessage;
 internal sealed class DescribeNode : IAdminMessage
 {
     public static readonly DescribeNode Instance = new();
+
+    /// <summary>True to ask for <see cref="NodeDescribed.Sizes"/>, too; otherwise null.</summary>
+    public bool? WithSizes { get; init; }
 }
 
 /// <summary>Facts that only the node itself knows.</summary>
@@ -32,7 +35,13 @@ internal sealed record NodeDescribed(
 
     /// <summary>Its replicas that have no vote until a leader fills them, and know no leader. Null from an older node.</summary>
     public IReadOnlyList<UnfilledReplica>? Unfilled { get; init; }
+
+    /// <summary>The partitions that it leads. Null unless they were asked for, and from an older node.</summary>
+    public IReadOnlyList<PartitionSizes>? Sizes { get; init; }
 }
+
+/// <param name="Bytes">The size of the local segments, by the number of the partition.</param>
+internal sealed record PartitionSizes(TopicId Topic, IReadOnlyDictionary<int, long> Bytes);
 
 internal sealed record UnfilledReplica(TopicId Topic, int Partition);
 

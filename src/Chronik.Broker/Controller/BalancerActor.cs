@@ -13,7 +13,7 @@ namespace Chronik.Broker.Controller;
 /// <remarks>
 /// <code>
 ///   operators, by way of controller -- BalancerRequest ->|          |-- AlterReassignments, ChangeLiveness, UnregisterBroker --> router
-///   any node's operator -- DescribeNode ---------------->| balancer |-- DescribeNode --> leaders of moving partitions
+///   any node's operator -- DescribeNode ---------------->| balancer |-- DescribeNode --> the brokers, while partitions move
 ///   the controller's balancer -- LeaveCluster ---------->|          |-- LeaveCluster --> an empty broker that leaves
 ///   own timer -- Check --------------------------------->|
 /// </code>
@@ -24,6 +24,7 @@ namespace Chronik.Broker.Controller;
 internal sealed class BalancerActor : ReceiveActor, IWithTimers
 {
     /// <summary>Partitions in the whole cluster that get another replica at the same time: enough to keep a disk busy.</summary>
+    /// <remarks>Small partitions count less (<see cref="MoveWeights"/>).</remarks>
     private const int MovesAtOnce = 4;
 
     /// <summary>Preferred leaders that change at the same time.</summary>
@@ -71,14 +72,14 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         _tracker = new MoveTracker(setup.Node.Time);
         _remaining = new RemainingMoves(setup.Node.Time);
         Receive<Check>(_ => RunChecks());
-        Receive<DescribeNode>(_ => _describer.DescribeAsync().PipeTo(Sender));
+        Receive<DescribeNode>(request => _describer.DescribeAsync(request).PipeTo(Sender));
         Receive<LeaveCluster>(_ => Leave());
         Receive<BalancerRequest>(OnRequest);
         Receive<Done>(done => OnCommandEnded(done.Refusal));
         Receive<ProgressReceived>(received =>
         {
             _isAsking = false;
-            foreach (MoveProgress move in received.Moves) _tracker.RecordProgress(move);
+            _tracker.Record(received.Nodes);
         });
     }
 
@@ -212,6 +213,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         Unfit = _unfit,
         MaxReplicasPerBroker = _setup.Settings.MaxPartitionsPerBroker,
         Settings = _setup.Settings,
+        Weights = _tracker.Weights,
         LeaderDataCenter = topic =>
             TopicConfigs.Value(Image, topic, _setup.Node.Self, _setup.Settings, TopicConfigs.LeaderDataCenter),
     };
@@ -278,7 +280,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         }
 
         // A move without a leader makes no progress, so it does not count towards the limit.
-        int allowedMoves = MovesAtOnce - _tracker.Groups.Count(partitionId => _router.LeaderOf(partitionId).IsSome);
+        double running = _tracker.Groups.Where(partitionId => _router.LeaderOf(partitionId).IsSome).Sum(input.Weights.Of);
+        int allowedMoves = MovesAtOnce - (int)running;
         if (allowedMoves <= 0) return;
         bool isQuiet = IsQuiet; // Read this before planning: if the quiet time ended in between, an unfinished plan would count as settled.
         IReadOnlyList<BalancerMove> next = Balancer.Next(Image, input, Scope(input).Scope, allowedMoves, LeadersAtOnce);
@@ -326,22 +329,20 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         return (BalancerScope.Draining, "waiting", why);
     }
 
-    /// <summary>Asks the leaders of moving partitions for their progress.</summary>
+    /// <summary>While partitions move, asks the brokers for their progress, and for the sizes of those that may move next.</summary>
     private void AskLeaders()
     {
         if (_isAsking || _tracker.Count == 0) return;
-        HashSet<NodeId> leaders = [.. _tracker.Groups.Select(_router.LeaderOf).Where(node => node.IsSome)];
-        if (leaders.Count == 0) return;
         _isAsking = true;
-        Task.WhenAll(leaders.Select(DescribeNodeAsync)).ContinueWith(
-            asked => new ProgressReceived([.. asked.Result.Where(facts => facts is not null).SelectMany(facts => facts!.Moves)]),
-            TaskScheduler.Default).PipeTo(_self);
+        Task.WhenAll(Image.Brokers.Keys.Where(_setup.Node.Peers.IsAlive).Select(DescribeNodeAsync)).ContinueWith(
+            asked => new ProgressReceived([.. asked.Result.OfType<NodeDescribed>()]), TaskScheduler.Default).PipeTo(_self);
     }
 
     private async Task<NodeDescribed?> DescribeNodeAsync(NodeId node)
     {
-        if (node == _setup.Node.Self) return await _describer.DescribeAsync().ConfigureAwait(false);
-        return await _router.AskNodeAsync(node, DescribeNode.Instance, DescribeTimeout).ConfigureAwait(false) as NodeDescribed;
+        DescribeNode request = new() { WithSizes = true };
+        if (node == _setup.Node.Self) return await _describer.DescribeAsync(request).ConfigureAwait(false);
+        return await _router.AskNodeAsync(node, request, DescribeTimeout).ConfigureAwait(false) as NodeDescribed;
     }
 
     private void Submit(MetadataCommand command)
@@ -380,5 +381,5 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
 
     private sealed record Done(string? Refusal);
 
-    private sealed record ProgressReceived(IReadOnlyList<MoveProgress> Moves);
+    private sealed record ProgressReceived(IReadOnlyList<NodeDescribed> Nodes);
 }

@@ -12,7 +12,7 @@ internal sealed class NodeDescriber(ControllerSetup setup)
 
     private static readonly string Version = typeof(NodeDescriber).Assembly.GetName().Version?.ToString(3) ?? "";
 
-    public async Task<NodeDescribed> DescribeAsync()
+    public async Task<NodeDescribed> DescribeAsync(DescribeNode request)
     {
         List<Task<MoveProgress?>> moves = [];
         foreach (Partition partition in setup.Partitions.All)
@@ -33,8 +33,15 @@ internal sealed class NodeDescriber(ControllerSetup setup)
             Backup = setup.Node.ObjectStore?.Describe(),
             Restores = restores.Count > 0 ? restores : null,
             Unfilled = [.. FindLostOnlyReplicas().Concat(FindUnfilledReplicas()).Take(UnfilledMax)],
+            Sizes = request.WithSizes == true ? [.. DescribeSizes()] : null,
         };
     }
+
+    private IEnumerable<PartitionSizes> DescribeSizes() =>
+        from partition in setup.Partitions.All
+        where partition.PublishedView.IsLeader
+        group partition by partition.Id.Topic into topic
+        select new PartitionSizes(topic.Key, topic.ToDictionary(led => led.Id.Partition, led => led.PublishedView.Log.SizeBytes));
 
     private List<RestoreStatus> DescribeRestores()
     {

@@ -22,6 +22,8 @@ public sealed record BalancerInput
 
     /// <summary>The controller's settings, which may keep internal topics at fewer replicas.</summary>
     internal BrokerSettings Settings { get; init; } = new();
+
+    internal MoveWeights Weights { get; init; } = MoveWeights.Unknown;
 }
 
 /// <summary>A change of a partition's replicas, or only of their order, which selects another preferred leader.</summary>
@@ -156,7 +158,7 @@ public static class Balancer
     /// Returns the first moves of the plan. Leaders are balanced only after all replicas have moved, because a move may change the
     /// preferred leader.
     /// </summary>
-    /// <param name="moves">Maximum number of partitions whose replicas move.</param>
+    /// <param name="moves">Maximum number of partitions whose replicas move. Several that are known to be small count as one.</param>
     /// <param name="leaders">Maximum number of partitions that get another preferred leader.</param>
     public static IReadOnlyList<BalancerMove> Next(
         MetadataImage image, BalancerInput input, BalancerScope scope, int moves, int leaders)
@@ -164,7 +166,7 @@ public static class Balancer
         BalancerModel model = new(image, input) { MovesEachOnce = true };
         BalancerSteps steps = new(model);
         bool more = true;
-        while (more && model.ChangedCount < moves)
+        while (more && model.ChangedWeight < moves)
         {
             more = steps.Evacuate(onlyDead: true)
                 || (scope >= BalancerScope.Draining && (steps.Evacuate(onlyDead: false) || steps.AddMissingReplicas()))

@@ -50,6 +50,7 @@ internal sealed class BalancerModel
                 {
                     LeaderCenter = leaderCenter,
                     WantedFactor = wantedFactor,
+                    Weight = input.Weights.Of(new PartitionId(topics[topic].Id, i)),
                 };
                 IsMoving |= partition.IsMoving;
                 Partitions.Add(partition);
@@ -88,6 +89,9 @@ internal sealed class BalancerModel
 
     /// <summary>Number of partitions with a change.</summary>
     public int ChangedCount { get; private set; }
+
+    /// <summary>The sum of their <see cref="MoveWeights"/>.</summary>
+    public double ChangedWeight { get; private set; }
 
     /// <summary>Returns the changed placements in the order of topics and partitions.</summary>
     public IReadOnlyList<BalancerMove> Moves() =>
@@ -182,8 +186,10 @@ internal sealed class BalancerModel
 
     private void MarkChanged(BalancerPartition partition, string reason)
     {
-        if (partition.Reason is null) ChangedCount++;
-        partition.Reason ??= reason;
+        if (partition.Reason is not null) return;
+        partition.Reason = reason;
+        ChangedCount++;
+        ChangedWeight += partition.Weight;
     }
 
     private void AddReplica(BalancerPartition partition, int broker)

@@ -16,6 +16,9 @@ internal sealed class BalancerPartition(int topic, int index, int[] replicas, bo
     /// <summary>See <see cref="ReplicationFactors.Wanted"/>.</summary>
     public required int WantedFactor { get; init; }
 
+    /// <summary>See <see cref="MoveWeights"/>.</summary>
+    public required double Weight { get; init; }
+
     public bool IsMoving { get; } = isMoving;
 
     /// <summary>The data centre that should have the leader; -1 for any.</summary>

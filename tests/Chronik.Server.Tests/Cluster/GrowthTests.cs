@@ -55,6 +55,22 @@ public sealed class GrowthTests
 
     [Fact]
     [Trait("Tier", "2")]
+    public async Task Small_partitions_get_their_replicas_many_at_a_time()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(3);
+        ChronikHost first = cluster[1];
+        await TestCluster.CreateTopicAsync(first.Node!, "orders", partitions: 60, replicas: 1);
+        Task<(int Code, string Output, string Error)> raised = RunAsync(first, Cure.Split(' ')[1..]);
+        int mostAtOnce = 0;
+        while (await Task.WhenAny(raised, Task.Delay(5)) != raised)
+            mostAtOnce = Math.Max(mostAtOnce, first.Node!.Metadata.Topics["orders"].Partitions.Count(partition => partition.IsMoving));
+        Assert.Equal(0, (await raised).Code);
+        Assert.InRange(mostAtOnce, 5, 60);
+        Assert.All(first.Node!.Metadata.Topics["orders"].Partitions, partition => Assert.Equal(3, partition.Isr.Length));
+    }
+
+    [Fact]
+    [Trait("Tier", "2")]
     [Trait("Systems", "All")]
     public async Task A_grown_cluster_gives_back_the_replicas_that_it_chose_and_says_so()
     {

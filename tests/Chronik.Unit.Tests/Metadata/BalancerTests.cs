@@ -23,6 +23,23 @@ public sealed class BalancerTests
         Assert.Equal(2, balanced.PreferredCounts[new NodeId(3)]);
     }
 
+    [Theory]
+    [InlineData(null, 2)]
+    [InlineData(1L << 30, 2)]
+    [InlineData(16L << 20, 8)]
+    [InlineData(0L, 128)]
+    public void Several_small_partitions_count_as_one_move(long? bytes, int moves)
+    {
+        World world = World.Operable(3);
+        world.Create("t", 600, 1);
+        World.Granted(world.Do(new DrainBroker(new NodeId(0), IsDraining: true)).Results.Single());
+        TopicId topic = world.Image.Topics["t"].Id;
+        MoveWeights weights = bytes is { } size
+            ? new(Enumerable.Range(0, 600).ToDictionary(partition => new PartitionId(topic, partition), _ => size))
+            : MoveWeights.Unknown;
+        Assert.Equal(moves, Balancer.Next(world.Image, Calm with { Weights = weights }, BalancerScope.All, moves: 2, leaders: 0).Count);
+    }
+
     [Fact]
     public void Small_topics_beside_large_ones_are_spread_too()
     {
