@@ -165,8 +165,8 @@ public sealed class NodeStorage : IDisposable
     /// <summary>See <see cref="StorageOptions.CheckpointBytes"/>.</summary>
     public long CheckpointBytes => _options.CheckpointBytes;
 
-    /// <summary>See <see cref="StorageOptions.DirectBytes"/>.</summary>
-    public long DirectBytes => _options.DirectBytes;
+    /// <summary>See <see cref="StorageOptions.DirectBytes"/>. It is less while the disk is saturated.</summary>
+    public long DirectBytes => Wal.Writer.DirectBytes;
 
     /// <summary>Why the storage has failed; null if it works. It stays failed until the process restarts.</summary>
     public Exception? Failure => _latch.Failure;

@@ -154,6 +154,9 @@ public sealed class WalWrite
 
     internal long QueuedBytes { get; set; }
 
+    /// <summary>A timestamp of the storage's clock.</summary>
+    internal long QueuedAt { get; set; }
+
     /// <summary>
     /// For entries that are copied to the end of the WAL: the number of the partition's last write when the entries were read (<see
     /// cref="WalGroup.Submission"/>). The WAL refuses the copy if that number has changed. Null for other writes.

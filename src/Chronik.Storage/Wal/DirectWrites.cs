@@ -6,10 +6,15 @@ namespace Chronik.Storage;
 /// Decides for each write with a <see cref="Placement"/> whether the WAL gets its batches, or only references. For references, the segment
 /// must be synced first. The partition's later writes wait meanwhile; those of other partitions pass. Only the WAL's thread uses this.
 /// </summary>
-internal sealed class DirectWrites(StorageOptions options, WalQueue queue, SyncThreads threads)
+internal sealed class DirectWrites(StorageOptions options, WalQueue queue, SyncThreads threads, DiskSaturation disk)
 {
+    private const int EarlyDivisor = 10; // With the default, a batch of 16 KiB is enough.
+
     private readonly Dictionary<PartitionId, Waiting> _waiting = [];
     private bool _isClosed;
+
+    /// <summary>From so many waiting bytes on, a partition may be written directly now; 0 for never. Thread-safe.</summary>
+    public long MinBytes => disk.IsSaturated ? (options.DirectBytes + EarlyDivisor - 1) / EarlyDivisor : options.DirectBytes;
 
     /// <summary>Takes out the writes that must wait, and adds those whose wait has ended.</summary>
     public void Route(List<WalWrite> writes)
@@ -57,11 +62,13 @@ internal sealed class DirectWrites(StorageOptions options, WalQueue queue, SyncT
     {
         if (write.Placement is not { } placed) return true;
         write.IsDirect = placed.Segment.Sync.IsDurableTo(placed.To);
+        if (write.IsDirect || _isClosed || waiting.Sync is { HasFailed: true }) return true;
 
         // A sync of its own pays only for many bytes, and only while the disk is busy. On an idle disk it would double the latency.
         bool isWorthSync = waiting.Bytes >= options.DirectBytes && queue.Bytes >= options.DirectQueueBytes;
-        if (write.IsDirect || !isWorthSync || _isClosed || waiting.Sync is { HasFailed: true }) return true;
-        waiting.Sync = threads.Start(placed.Segment);
+        bool isEarly = !isWorthSync && waiting.Bytes >= MinBytes && disk.TryTakeEarlySync();
+        if (!isWorthSync && !isEarly) return true;
+        waiting.Sync = threads.Start(placed.Segment, gathers: isEarly);
         return false;
     }
 

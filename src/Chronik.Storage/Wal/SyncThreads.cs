@@ -7,6 +7,8 @@ internal sealed class SyncThreads(StorageOptions options, IDisk disk, FailureLat
 {
     private const int MaxThreads = 8; // The file system commits syncs that run at the same time together.
 
+    private static readonly TimeSpan GatherTime = TimeSpan.FromMilliseconds(1);
+
     private readonly object _lock = new();
     private readonly Queue<SyncJob> _jobs = new();
     private readonly List<Thread> _threads = [];
@@ -16,9 +18,10 @@ internal sealed class SyncThreads(StorageOptions options, IDisk disk, FailureLat
     /// <summary>Only tests replace this.</summary>
     public Action<Thread> StartThread { get; init; } = static thread => thread.Start();
 
-    public SyncJob Start(Segment segment)
+    /// <param name="gathers">True to wait a moment first, so that the sync also covers the producer's other requests in flight.</param>
+    public SyncJob Start(Segment segment, bool gathers = false)
     {
-        SyncJob job = new(segment);
+        SyncJob job = new(segment) { Gathers = gathers };
         lock (_lock)
         {
             _jobs.Enqueue(job);
@@ -75,6 +78,7 @@ internal sealed class SyncThreads(StorageOptions options, IDisk disk, FailureLat
         using DiskStallDetector stalls = new(WalWriter.StallTimeout, stalled);
         while (Take() is { } job)
         {
+            if (job.Gathers) Thread.Sleep(GatherTime);
             stalls.Begin();
             Sync(job);
             stalls.End();
@@ -121,6 +125,8 @@ internal sealed class SyncJob(Segment segment)
     private volatile bool _isDone;
 
     public Segment Segment => segment;
+
+    public bool Gathers { get; init; }
 
     public bool IsDone => _isDone;
 

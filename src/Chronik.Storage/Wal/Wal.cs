@@ -29,6 +29,7 @@ public sealed class Wal
     private readonly StorageOptions _options;
     private readonly IDisk _disk;
     private readonly BufferPool _pool;
+    private readonly TimeProvider _time;
     private readonly WalFiles _folder;
     private readonly WalQueue _queue = new();
     private readonly WalIndex _index;
@@ -40,6 +41,7 @@ public sealed class Wal
         _options = context.Options;
         _disk = context.Disk;
         _pool = context.Pool;
+        _time = context.Time;
         _folder = folder;
         _index = new WalIndex(_options, recovered);
         Writer = new WalWriter(context, folder, _queue, _index, meters, recovered);
@@ -92,6 +94,8 @@ public sealed class Wal
         }
 
         write.QueuedBytes = bytes;
+        write.QueuedAt = _time.GetTimestamp();
+        write.IsDirect = false; // The object may be reused.
         if (!_queue.TryAdd(write)) write.Complete(new ObjectDisposedException(nameof(Wal)));
     }
 

@@ -21,6 +21,7 @@ internal sealed class WalWriter
     private readonly WalEncoder _encoder;
     private readonly SyncThreads _syncs;
     private readonly DirectWrites _direct;
+    private readonly DiskSaturation _saturation;
     private readonly FailureLatch _latch;
     private readonly StorageMeters _meters;
     private readonly Ballast _ballast;
@@ -35,6 +36,7 @@ internal sealed class WalWriter
     private WalFile? _current;
     private uint _nextGeneration;
     private WalPosition _durable;
+    private long _writtenBackTo; // The current file is on the disk up to here, or on its way.
     private int _stalledSegments;
     private bool _unsynced;
     private long _endedRounds;
@@ -49,7 +51,8 @@ internal sealed class WalWriter
         _index = index;
         _encoder = new WalEncoder(context.Pool);
         _syncs = new SyncThreads(options, context.Disk, context.Latch, queue.Wake, SegmentStalled);
-        _direct = new DirectWrites(options, queue, _syncs);
+        _saturation = new DiskSaturation(context.Time);
+        _direct = new DirectWrites(options, queue, _syncs, _saturation);
         Throttle = new WalThrottle(options, index, queue, meters);
         _latch = context.Latch;
         _meters = meters;
@@ -69,6 +72,9 @@ internal sealed class WalWriter
     public event Action? MaintenanceWanted;
 
     public WalThrottle Throttle { get; }
+
+    /// <inheritdoc cref="DirectWrites.MinBytes"/>
+    public long DirectBytes => _direct.MinBytes;
 
     /// <inheritdoc cref="NodeStorage.WriteTimes"/>
     public DurationCounts WriteTimes { get; } = new();
@@ -189,12 +195,14 @@ internal sealed class WalWriter
         }
 
         if (written) _index.Add(_round, _refusals, _entries, _checkpointsWanted);
+        _saturation.RecordRound(_round); // Before they complete, after which their owners may reuse them.
         for (int i = 0; i < _round.Count; i++) Complete(_round[i], failure ?? _refusals[i]);
         foreach (PartitionId wanted in _checkpointsWanted) CheckpointWanted?.Invoke(wanted);
         _checkpointsWanted.Clear();
         _round.Clear();
         Volatile.Write(ref _endedRounds, _endedRounds + 1);
         if (_folder.NeedsFill) MaintenanceWanted?.Invoke();
+        if (written && _unsynced) StartWriteback();
         if (written && _options.OwnThreads) Throttle.PauseIfNeeded();
         return true;
     }
@@ -278,10 +286,28 @@ internal sealed class WalWriter
     {
         if (!_unsynced || _current is null) return;
         long started = Stopwatch.GetTimestamp();
+        _saturation.OnSyncStarted();
         _current.File.Sync();
+        _saturation.OnSyncEnded();
         _meters.RecordSync(Stopwatch.GetElapsedTime(started));
         _durable = new WalPosition(_current.Generation, _current.End);
+        _writtenBackTo = _current.End;
         _unsynced = false;
+    }
+
+    /// <summary>
+    /// Sends writes without a sync to the disk in small steps. Otherwise the next sync, at the latest at the file's end, would write all of
+    /// them while every producer waits.
+    /// </summary>
+    private void StartWriteback()
+    {
+        WalFile file = _current!;
+        long bytes = file.End - _writtenBackTo;
+        if (bytes < Writeback.StepBytes) return;
+        _stalls?.Begin();
+        file.File.StartWriteback(_writtenBackTo, bytes);
+        _stalls?.End();
+        _writtenBackTo = file.End;
     }
 
     /// <summary>Returns the file for a write. Begins a new file if the current one is full, or is to be deleted by a purge.</summary>
@@ -297,6 +323,7 @@ internal sealed class WalWriter
         _nextGeneration++;
         _index.Add(file);
         _current = file;
+        _writtenBackTo = 0;
         MaintenanceWanted?.Invoke();
         return file;
     }

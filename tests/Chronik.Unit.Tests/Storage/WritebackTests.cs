@@ -3,7 +3,7 @@ using Chronik.Storage.Testing;
 
 namespace Chronik.Storage.Tests;
 
-/// <summary>Segments are written to disk while they grow.</summary>
+/// <summary>Segments, and WAL files without syncs, are written to disk while they grow.</summary>
 public sealed class WritebackTests
 {
     private readonly BufferPool _pool = new();
@@ -33,6 +33,34 @@ public sealed class WritebackTests
         }
 
         Assert.InRange(log.SizeBytes - end, 0, Writeback.StepBytes + BatchBytes);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_WAL_is_written_out_in_steps_unless_syncs_do_that(bool isSynced)
+    {
+        HookedDisk disk = new(new MemoryDisk());
+        Dictionary<string, long> ends = [];
+        const int EntryBytes = 100_000;
+        disk.StartingWriteback = (file, from, bytes) =>
+        {
+            Assert.Equal(ends.GetValueOrDefault(file.Path), from);
+            Assert.InRange(bytes, Writeback.StepBytes, Writeback.StepBytes + (2 * EntryBytes));
+            ends[file.Path] = from + bytes;
+        };
+        using NodeStorage storage = Make.Open(disk, Make.Small() with { WalFileBytes = 4 << 20, WalMaxBytes = 64 << 20 }, _pool);
+        BufferSlice payload = _pool.Copy(new byte[EntryBytes]);
+        for (int index = 1; index <= 80; index++)
+        {
+            LogEntry entry = new(new LogIndex(index), new Term(1), EntryKind.Batch, new KafkaOffset(index), payload);
+            storage.Wal.Append(new WalWrite { Group = Make.GroupA, Entries = [entry], Sync = isSynced });
+            storage.RunQueued();
+        }
+
+        payload.Release();
+        Assert.Equal(isSynced ? 0 : 2, ends.Count);
+        Assert.All(ends.Values, end => Assert.InRange(end, 3 << 20, 4 << 20));
     }
 
     [Fact]

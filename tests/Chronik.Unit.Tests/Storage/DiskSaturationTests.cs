@@ -1,0 +1,77 @@
+using Microsoft.Extensions.Time.Testing;
+
+namespace Chronik.Storage.Tests;
+
+public sealed class DiskSaturationTests
+{
+    private readonly FakeTimeProvider _time = new();
+    private readonly DiskSaturation _disk;
+
+    public DiskSaturationTests() => _disk = new DiskSaturation(_time);
+
+    [Theory]
+    [InlineData(25, 0.2, true)]
+    [InlineData(5, 0.1, false)] // The processors are busy.
+    [InlineData(25, 10, false)] // Each sync is slow, so a second one would cost much.
+    public void A_disk_is_saturated_if_writes_wait_far_longer_than_a_sync_takes(double waitMs, double syncMs, bool isSaturated)
+    {
+        Write(seconds: 2, waitMs, syncMs);
+        Assert.Equal(isSaturated, _disk.IsSaturated);
+    }
+
+    [Fact]
+    public void Single_stalls_are_no_saturation()
+    {
+        for (int stall = 0; stall < 5; stall++)
+        {
+            Write(seconds: 1, waitMs: 1000);
+            Assert.False(_disk.IsSaturated);
+            Write(seconds: 1, waitMs: 1);
+        }
+    }
+
+    [Fact]
+    public void Saturation_ends_five_seconds_after_the_waiting()
+    {
+        Write(seconds: 2, waitMs: 25);
+        Write(seconds: 4, waitMs: 1);
+        Assert.True(_disk.IsSaturated);
+        Write(seconds: 2, waitMs: 1);
+        Assert.False(_disk.IsSaturated);
+        Assert.False(_disk.TryTakeEarlySync());
+    }
+
+    [Fact]
+    public void The_first_write_after_a_rest_ends_saturation()
+    {
+        Write(seconds: 2, waitMs: 25);
+        _time.Advance(TimeSpan.FromHours(1));
+        Write(seconds: 0.001, waitMs: 1);
+        Assert.False(_disk.IsSaturated);
+    }
+
+    [Fact]
+    public void Early_syncs_are_limited_to_500_a_second()
+    {
+        Write(seconds: 2, waitMs: 25);
+        for (int half = 0; half < 2; half++)
+        {
+            Assert.Equal(250, Enumerable.Range(0, 1000).Count(_ => _disk.TryTakeEarlySync()));
+            Write(seconds: 0.5, waitMs: 25);
+        }
+    }
+
+    /// <summary>One write after the other. Each waits so long, including its sync.</summary>
+    private void Write(double seconds, double waitMs, double syncMs = 0.2)
+    {
+        for (long began = _time.GetTimestamp(); _time.GetElapsedTime(began).TotalSeconds < seconds;)
+        {
+            WalWrite write = new() { QueuedAt = _time.GetTimestamp() };
+            _time.Advance(TimeSpan.FromMilliseconds(waitMs - syncMs));
+            _disk.OnSyncStarted();
+            _time.Advance(TimeSpan.FromMilliseconds(syncMs));
+            _disk.OnSyncEnded();
+            _disk.RecordRound([write]);
+        }
+    }
+}
