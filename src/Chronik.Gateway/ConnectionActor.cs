@@ -251,7 +251,6 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
             _unsentResponses++;
         }
 
-        _sent.Clear();
         try
         {
             _sender.Pump(_sent);
@@ -264,9 +263,10 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
                 request.RecordMetrics(_use);
                 request.Release();
             }
-        }
 
-        if (_sent.Count > 0) _connection.Touch();
+            if (_sent.Count > 0) _connection.Touch();
+            _sent.Clear(); // At once: a request with thousands of partitions would survive the next garbage collection.
+        }
 
         // A request that closes the connection does so only after all earlier responses were sent.
         if (_unsentResponses == 0 && !_closing

@@ -47,7 +47,7 @@ internal sealed class AppendQueue(
         _proposal.Release();
         if (accepted)
         {
-            lag.Proposed(core.LastIndex, _proposal.TakenAt);
+            lag.Proposed(core, _proposal.TakenAt);
             return;
         }
 

@@ -65,14 +65,15 @@ internal sealed class FollowerMonitor
     public bool UpdateInSync()
     {
         ImmutableArray<NodeId> voters = _core.Membership.Voters;
-        List<FollowerMatch> matches = new(voters.Length);
+        Span<FollowerMatch> matches = stackalloc FollowerMatch[voters.Length];
+        int count = 0;
         foreach (NodeId node in voters)
         {
             if (!_core.TryGetProgress(node, out PeerProgress progress)) continue;
-            matches.Add(new FollowerMatch(node, progress.Match, LostSince(node), progress.IsRecovering));
+            matches[count++] = new FollowerMatch(node, progress.Match, LostSince(node), progress.IsRecovering);
         }
 
-        return _isr.Check(_group.Node.Time.GetTimestamp(), _core.LastIndex, voters, matches);
+        return _isr.Check(_group.Node.Time.GetTimestamp(), _core.LastIndex, voters, matches[..count]);
     }
 
     /// <summary>

@@ -43,17 +43,26 @@ internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan ma
     }
 
     /// <summary>Updates the set; true if it has changed.</summary>
-    public bool Check(long at, LogIndex end, ImmutableArray<NodeId> voters, IReadOnlyList<FollowerMatch> matches)
+    public bool Check(long at, LogIndex end, ImmutableArray<NodeId> voters, ReadOnlySpan<FollowerMatch> matches)
     {
         DiscountPause(at);
-        for (int i = 0; i < matches.Count; i++) Update(matches[i], at, end);
-        if (_followers.Count > matches.Count) ForgetAllBut(matches);
+        foreach (FollowerMatch match in matches) Update(match, at, end);
+        if (_followers.Count > matches.Length) ForgetAllBut([.. matches]);
         _checkedAt = at;
         _checkedEnd = end;
-        ImmutableArray<NodeId> before = Current;
-        Current = [.. voters.Where(node => node == self || IsInSync(node))];
-        if (!Current.Contains(self)) Current = [self, .. Current];
-        return !Current.AsSpan().SequenceEqual(before.AsSpan());
+
+        // Thousands of partitions check every second, so an unchanged set allocates nothing.
+        Span<NodeId> inSync = stackalloc NodeId[voters.Length + 1];
+        int count = 0;
+        if (!voters.Contains(self)) inSync[count++] = self;
+        foreach (NodeId node in voters)
+        {
+            if (node == self || IsInSync(node)) inSync[count++] = node;
+        }
+
+        if (inSync[..count].SequenceEqual(Current.AsSpan())) return false;
+        Current = [.. inSync[..count]];
+        return true;
     }
 
     private bool IsInSync(NodeId node) => _followers.TryGetValue(node, out Follower? follower) && follower.IsInSync;

@@ -13,7 +13,7 @@ namespace Chronik.Replication;
 internal sealed class DirectWriter(GroupContext group, PartitionLog log, HeldPayloads held)
 {
     /// <summary>Call this for the entries of a write, which are the last ones of the core's log. Null if they were not placed.</summary>
-    public Placement? Place(LogEntry[] entries)
+    public Placement? Place(ReadOnlySpan<LogEntry> entries)
     {
         long minBytes = group.Node.Storage.DirectBytes;
         if (entries.Length == 0 || minBytes == 0) return null;

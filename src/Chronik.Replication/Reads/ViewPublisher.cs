@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Chronik.Model;
 using Chronik.Raft;
 
@@ -19,6 +20,10 @@ internal sealed class ViewPublisher(GroupContext group, StateMachine machine, Le
         group.Effects.Publish(_current);
     }
 
+    /// <summary>Each commit makes a view. Boxing the nodes again would give the garbage collector two more objects that survive.</summary>
+    private static IReadOnlyList<NodeId> Reuse(IReadOnlyList<NodeId>? boxed, ImmutableArray<NodeId> nodes) =>
+        boxed is ImmutableArray<NodeId> earlier && earlier == nodes ? boxed : nodes;
+
     private PartitionView MakeView()
     {
         RaftCore core = group.Core;
@@ -39,10 +44,10 @@ internal sealed class ViewPublisher(GroupContext group, StateMachine machine, Le
             Epochs = machine.Epochs,
             Transactions = machine.Producers.Transactions,
             Config = group.Config,
-            Replicas = core.Membership.Voters,
+            Replicas = Reuse(_current?.Replicas, core.Membership.Voters),
             AreReplicasSettled = core.IsMembershipCommitted,
             IsRecovering = core.IsRecovering,
-            Isr = isLeader ? followers.InSync : core.Membership.Voters,
+            Isr = Reuse(_current?.Isr, isLeader ? followers.InSync : core.Membership.Voters),
             Remote = machine.Remote,
             Shares = machine.Shares,
             Deliveries = machine.Deliveries,
