@@ -13,7 +13,7 @@ namespace Chronik.Broker.Threads;
 /// </remarks>
 internal sealed class ActorThreads
 {
-    private const int OverloadMs = 500;
+    private const int OverloadMs = 20; // Short, because most overloads are single bursts. A lasting one begins again at once.
     private const int BacklogPerThread = 2;
 
     // Only Linux has a WakeSignal that is cheaper than the thread pool's.
