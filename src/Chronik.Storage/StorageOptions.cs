@@ -49,7 +49,7 @@ public sealed record StorageOptions
     /// </summary>
     public long DirectBytes { get; init; } = 128 << 10;
 
-    /// <summary>Bytes of all partitions that must wait for the WAL before any are written directly.</summary>
+    /// <summary>Bytes of all partitions that must wait for the WAL before any are written directly, unless the disk is saturated.</summary>
     public long DirectQueueBytes { get; init; } = 1 << 20;
 
     /// <summary>

@@ -11,10 +11,11 @@ internal sealed class DirectWrites(StorageOptions options, WalQueue queue, SyncT
     private const int EarlyDivisor = 10; // With the default, a batch of 16 KiB is enough.
 
     private readonly Dictionary<PartitionId, Waiting> _waiting = [];
+    private readonly long _earlyBytes = options.DirectBytes == 0 ? 0 : Math.Max(1, options.DirectBytes / EarlyDivisor);
     private bool _isClosed;
 
     /// <summary>From so many waiting bytes on, a partition may be written directly now; 0 for never. Thread-safe.</summary>
-    public long MinBytes => disk.IsSaturated ? (options.DirectBytes + EarlyDivisor - 1) / EarlyDivisor : options.DirectBytes;
+    public long MinBytes => disk.IsSaturated ? _earlyBytes : options.DirectBytes;
 
     /// <summary>Takes out the writes that must wait, and adds those whose wait has ended.</summary>
     public void Route(List<WalWrite> writes)

@@ -4,6 +4,9 @@ namespace Chronik.Storage;
 /// Notices when the disk's MB/s are the limit: writes then wait far longer than a sync takes. Direct writes begin earlier on such a disk
 /// (docs/decisions/write-once.md). Only the WAL's thread calls the methods.
 /// </summary>
+/// <remarks>
+/// Early direct writes change the waits themselves. So a verdict stands for a fixed time, and then one period without them tests it again.
+/// </remarks>
 internal sealed class DiskSaturation(TimeProvider time)
 {
     private const int WaitInSyncs = 16; // A second sync adds little to such a wait.
@@ -12,19 +15,18 @@ internal sealed class DiskSaturation(TimeProvider time)
 
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ShortestSlowWait = TimeSpan.FromMilliseconds(8); // Busy processors cause shorter ones.
-
-    // Direct writes may end the waiting. Without them it would begin again.
-    private static readonly TimeSpan Lasts = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan VerdictLasts = TimeSpan.FromSeconds(20);
 
     private long _periodBeganAt = time.GetTimestamp();
     private long _syncStartedAt;
-    private long _confirmedAt;
+    private long _verdictAt;
     private int _slowPeriods; // In a row.
 
     // These describe the present period.
     private TimeSpan _waited;
     private int _writes;
     private TimeSpan? _fastestSync;
+    private bool _wasThrottled;
     private int _earlySyncs;
 
     /// <summary>Thread-safe.</summary>
@@ -37,6 +39,9 @@ internal sealed class DiskSaturation(TimeProvider time)
         TimeSpan took = time.GetElapsedTime(_syncStartedAt);
         if (_fastestSync is null || took < _fastestSync) _fastestSync = took;
     }
+
+    /// <summary>Writes have waited for the <see cref="WalThrottle"/>. That says nothing about the disk's MB/s.</summary>
+    public void OnThrottled() => _wasThrottled = true;
 
     /// <summary>Call this when a round of writes has ended.</summary>
     public void RecordRound(List<WalWrite> writes)
@@ -54,16 +59,30 @@ internal sealed class DiskSaturation(TimeProvider time)
 
     private void EndPeriod(long now)
     {
-        TimeSpan wait = _waited / _writes;
-        bool isSlow = wait >= ShortestSlowWait && wait >= WaitInSyncs * _fastestSync;
-        _slowPeriods = isSlow ? _slowPeriods + 1 : 0;
-        bool isConfirmed = _slowPeriods >= SlowPeriodsNeeded;
-        if (isConfirmed) _confirmedAt = now;
-        IsSaturated = isConfirmed || (IsSaturated && time.GetElapsedTime(_confirmedAt, now) < Lasts);
+        if (IsSaturated)
+        {
+            IsSaturated = time.GetElapsedTime(_verdictAt, now) < VerdictLasts;
+        }
+        else
+        {
+            _slowPeriods = WasSlow(time.GetElapsedTime(_periodBeganAt, now)) ? _slowPeriods + 1 : 0;
+            IsSaturated = _slowPeriods >= SlowPeriodsNeeded;
+            _verdictAt = now;
+        }
+
         _periodBeganAt = now;
         _waited = TimeSpan.Zero;
         _writes = 0;
         _fastestSync = null;
+        _wasThrottled = false;
         _earlySyncs = 0;
+    }
+
+    private bool WasSlow(TimeSpan period)
+    {
+        bool wasMostlyIdle = _waited < period / 2;
+        if (wasMostlyIdle || _wasThrottled) return false;
+        TimeSpan wait = _waited / _writes;
+        return wait >= ShortestSlowWait && wait >= WaitInSyncs * _fastestSync;
     }
 }

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Chronik.Storage;
 
 /// <summary>The threads that sync segments for direct writes. A thread starts when all others are busy. Thread-safe.</summary>
@@ -7,7 +9,8 @@ internal sealed class SyncThreads(StorageOptions options, IDisk disk, FailureLat
 {
     private const int MaxThreads = 8; // The file system commits syncs that run at the same time together.
 
-    private static readonly TimeSpan GatherTime = TimeSpan.FromMilliseconds(1);
+    // On Windows, the shortest sleep may take 16 ms.
+    private static readonly TimeSpan GatherTime = OperatingSystem.IsWindows() ? TimeSpan.Zero : TimeSpan.FromMilliseconds(1);
 
     private readonly object _lock = new();
     private readonly Queue<SyncJob> _jobs = new();
@@ -78,7 +81,7 @@ internal sealed class SyncThreads(StorageOptions options, IDisk disk, FailureLat
         using DiskStallDetector stalls = new(WalWriter.StallTimeout, stalled);
         while (Take() is { } job)
         {
-            if (job.Gathers) Thread.Sleep(GatherTime);
+            if (job.Gathers && Stopwatch.GetElapsedTime(job.CreatedAt) < GatherTime) Thread.Sleep(GatherTime);
             stalls.Begin();
             Sync(job);
             stalls.End();
@@ -127,6 +130,8 @@ internal sealed class SyncJob(Segment segment)
     public Segment Segment => segment;
 
     public bool Gathers { get; init; }
+
+    public long CreatedAt { get; } = Stopwatch.GetTimestamp();
 
     public bool IsDone => _isDone;
 

@@ -55,8 +55,8 @@ internal sealed class WalThrottle(StorageOptions options, WalIndex index, WalQue
     /// <summary>Only the WAL's thread calls this.</summary>
     public void RecordWrite(long bytes) => _roundBytes = bytes;
 
-    /// <summary>Only the WAL's thread calls this, after each round of writes.</summary>
-    public void PauseIfNeeded()
+    /// <summary>Only the WAL's thread calls this, after each round of writes. True if it has paused.</summary>
+    public bool PauseIfNeeded()
     {
         TimeSpan pause = TimeFor(_roundBytes) - Stopwatch.GetElapsedTime(_roundEndedAt);
         if (pause > TimeSpan.Zero)
@@ -74,6 +74,7 @@ internal sealed class WalThrottle(StorageOptions options, WalIndex index, WalQue
 
         _roundBytes = 0;
         _roundEndedAt = Stopwatch.GetTimestamp();
+        return pause > TimeSpan.Zero;
     }
 
     private static long SaturatingSum(long a, long b) => long.CreateSaturating((Int128)a + b);

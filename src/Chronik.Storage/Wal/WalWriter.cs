@@ -203,7 +203,8 @@ internal sealed class WalWriter
         Volatile.Write(ref _endedRounds, _endedRounds + 1);
         if (_folder.NeedsFill) MaintenanceWanted?.Invoke();
         if (written && _unsynced) StartWriteback();
-        if (written && _options.OwnThreads) Throttle.PauseIfNeeded();
+        bool hasPaused = written && _options.OwnThreads && Throttle.PauseIfNeeded();
+        if (hasPaused) _saturation.OnThrottled();
         return true;
     }
 

@@ -30,23 +30,37 @@ public sealed class DiskSaturationTests
         }
     }
 
-    [Fact]
-    public void Saturation_ends_five_seconds_after_the_waiting()
+    [Theory]
+    [InlineData(25, true)]
+    [InlineData(1, false)]
+    public void After_20_seconds_one_period_without_early_syncs_decides_again(double waitMs, bool isSaturated)
     {
-        Write(seconds: 2, waitMs: 25);
-        Write(seconds: 4, waitMs: 1);
+        Write(seconds: 21, waitMs: 25);
         Assert.True(_disk.IsSaturated);
-        Write(seconds: 2, waitMs: 1);
-        Assert.False(_disk.IsSaturated);
+        Write(seconds: 0.5, waitMs: 25);
         Assert.False(_disk.TryTakeEarlySync());
+        Write(seconds: 0.5, waitMs);
+        Assert.Equal(isSaturated, _disk.IsSaturated);
     }
 
     [Fact]
-    public void The_first_write_after_a_rest_ends_saturation()
+    public void A_period_that_ends_after_a_rest_is_not_slow()
     {
-        Write(seconds: 2, waitMs: 25);
+        Write(seconds: 1.4, waitMs: 25);
         _time.Advance(TimeSpan.FromHours(1));
         Write(seconds: 0.001, waitMs: 1);
+        Assert.False(_disk.IsSaturated);
+    }
+
+    [Fact]
+    public void Waiting_for_checkpoints_is_no_saturation()
+    {
+        for (int period = 0; period < 5; period++)
+        {
+            _disk.OnThrottled();
+            Write(seconds: 0.5, waitMs: 25);
+        }
+
         Assert.False(_disk.IsSaturated);
     }
 
