@@ -12,7 +12,7 @@ internal sealed class DescribeNode : IAdminMessage
 {
     public static readonly DescribeNode Instance = new();
 
-    /// <summary>True to ask for <see cref="NodeDescribed.Sizes"/>, too; otherwise null.</summary>
+    /// <summary>True to ask for <see cref="NodeDescribed.Sizes"/>, too.</summary>
     public bool? WithSizes { get; init; }
 }
 

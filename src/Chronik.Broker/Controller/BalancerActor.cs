@@ -7,7 +7,7 @@ using Chronik.Model;
 namespace Chronik.Broker.Controller;
 
 /// <summary>
-/// /user/chronik/controller/balancer: on the controller, carries out the plan of <see cref="Balancer"/>, a few partitions at a time, and
+/// /user/chronik/controller/balancer: on the controller, carries out the plan of <see cref="Balancer"/>, a part at a time, and
 /// removes brokers that leave the cluster. On every node, answers requests about that node.
 /// </summary>
 /// <remarks>
@@ -49,6 +49,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly IActorRef _self = Context.Self;
     private readonly MoveTracker _tracker;
+    private readonly ReportedSizes _sizes;
     private readonly RemainingMoves _remaining;
     private readonly Dictionary<NodeId, long> _downSince = [];
     private HashSet<NodeId> _unfit = [];
@@ -70,6 +71,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         _router = router;
         _describer = new NodeDescriber(setup);
         _tracker = new MoveTracker(setup.Node.Time);
+        _sizes = new ReportedSizes(setup.Node.Time);
         _remaining = new RemainingMoves(setup.Node.Time);
         Receive<Check>(_ => RunChecks());
         Receive<DescribeNode>(request => _describer.DescribeAsync(request).PipeTo(Sender));
@@ -79,7 +81,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         Receive<ProgressReceived>(received =>
         {
             _isAsking = false;
-            _tracker.Record(received.Nodes);
+            foreach (MoveProgress move in received.Nodes.SelectMany(node => node.Moves)) _tracker.RecordProgress(move);
+            if (received.HasSizes) _sizes.Record(received.Nodes);
         });
     }
 
@@ -161,6 +164,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
 
     private void RunChecks()
     {
+        _sizes.ForgetIfOld();
         if (!IsController)
         {
             _downSince.Clear();
@@ -213,7 +217,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         Unfit = _unfit,
         MaxReplicasPerBroker = _setup.Settings.MaxPartitionsPerBroker,
         Settings = _setup.Settings,
-        Weights = _tracker.Weights,
+        Weights = _unfit.Count == 0 ? _sizes.Weights : MoveWeights.Unknown, // Moves to an unfit broker may hang, however small they are.
         LeaderDataCenter = topic =>
             TopicConfigs.Value(Image, topic, _setup.Node.Self, _setup.Settings, TopicConfigs.LeaderDataCenter),
     };
@@ -281,7 +285,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
 
         // A move without a leader makes no progress, so it does not count towards the limit.
         double running = _tracker.Groups.Where(partitionId => _router.LeaderOf(partitionId).IsSome).Sum(input.Weights.Of);
-        int allowedMoves = MovesAtOnce - (int)running;
+        int allowedMoves = MovesAtOnce - (int)Math.Ceiling(running);
         if (allowedMoves <= 0) return;
         bool isQuiet = IsQuiet; // Read this before planning: if the quiet time ended in between, an unfinished plan would count as settled.
         IReadOnlyList<BalancerMove> next = Balancer.Next(Image, input, Scope(input).Scope, allowedMoves, LeadersAtOnce);
@@ -329,18 +333,21 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         return (BalancerScope.Draining, "waiting", why);
     }
 
-    /// <summary>While partitions move, asks the brokers for their progress, and for the sizes of those that may move next.</summary>
+    /// <summary>Asks the leaders of moving partitions for their progress. Now and then, it asks all brokers, and also for sizes.</summary>
     private void AskLeaders()
     {
         if (_isAsking || _tracker.Count == 0) return;
+        bool withSizes = _sizes.AreDue && !_isStopped;
+        IEnumerable<NodeId> leaders = _tracker.Groups.Select(_router.LeaderOf).Where(node => node.IsSome).Distinct();
+        IEnumerable<NodeId> nodes = withSizes ? Image.Brokers.Keys : leaders;
+        DescribeNode request = new() { WithSizes = withSizes };
         _isAsking = true;
-        Task.WhenAll(Image.Brokers.Keys.Where(_setup.Node.Peers.IsAlive).Select(DescribeNodeAsync)).ContinueWith(
-            asked => new ProgressReceived([.. asked.Result.OfType<NodeDescribed>()]), TaskScheduler.Default).PipeTo(_self);
+        Task.WhenAll(nodes.Select(node => DescribeNodeAsync(node, request))).ContinueWith(
+            asked => new ProgressReceived([.. asked.Result.OfType<NodeDescribed>()], withSizes), TaskScheduler.Default).PipeTo(_self);
     }
 
-    private async Task<NodeDescribed?> DescribeNodeAsync(NodeId node)
+    private async Task<NodeDescribed?> DescribeNodeAsync(NodeId node, DescribeNode request)
     {
-        DescribeNode request = new() { WithSizes = true };
         if (node == _setup.Node.Self) return await _describer.DescribeAsync(request).ConfigureAwait(false);
         return await _router.AskNodeAsync(node, request, DescribeTimeout).ConfigureAwait(false) as NodeDescribed;
     }
@@ -381,5 +388,5 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
 
     private sealed record Done(string? Refusal);
 
-    private sealed record ProgressReceived(IReadOnlyList<NodeDescribed> Nodes);
+    private sealed record ProgressReceived(IReadOnlyList<NodeDescribed> Nodes, bool HasSizes);
 }

@@ -14,13 +14,8 @@ internal sealed class MoveTracker(TimeProvider time)
     private long _seriesBeganAt; // When the current series of moves began.
     private int _completed; // In this series.
     private long _movedAt; // When the last move was seen.
-    private MoveWeights _weights = MoveWeights.Unknown;
-    private long _reportedAt;
 
     public int Count => _moves.Count;
-
-    /// <summary>From the last report, unless that is older than a series: partitions may have grown since.</summary>
-    public MoveWeights Weights => time.GetElapsedTime(_reportedAt) < PauseThatEndsSeries ? _weights : MoveWeights.Unknown;
 
     public IReadOnlyCollection<PartitionId> Groups => _moves.Keys;
 
@@ -60,18 +55,16 @@ internal sealed class MoveTracker(TimeProvider time)
         if (moving.Count > 0) _movedAt = time.GetTimestamp();
     }
 
-    /// <summary>Takes the reports of the brokers that have answered.</summary>
-    public void Record(IReadOnlyList<NodeDescribed> nodes)
+    public void RecordProgress(MoveProgress progress)
     {
-        foreach (MoveProgress progress in nodes.SelectMany(node => node.Moves)) RecordProgress(progress);
-        Dictionary<PartitionId, long> sizes = [];
-        foreach (PartitionSizes topic in nodes.SelectMany(node => node.Sizes ?? []))
+        if (!_moves.TryGetValue(new PartitionId(progress.Topic, progress.Partition), out Move? move)) return;
+        if (move.Last is null)
         {
-            foreach ((int partition, long bytes) in topic.Bytes) sizes[new PartitionId(topic.Topic, partition)] = bytes;
+            move.FirstAt = time.GetTimestamp();
+            move.FirstDone = progress.Done;
         }
 
-        _weights = new MoveWeights(sizes);
-        _reportedAt = time.GetTimestamp();
+        move.Last = progress;
     }
 
     /// <summary>Sorted by topic and partition.</summary>
@@ -105,18 +98,6 @@ internal sealed class MoveTracker(TimeProvider time)
     }
 
     private bool IsSeriesRunning => time.GetElapsedTime(_movedAt) < PauseThatEndsSeries;
-
-    private void RecordProgress(MoveProgress progress)
-    {
-        if (!_moves.TryGetValue(new PartitionId(progress.Topic, progress.Partition), out Move? move)) return;
-        if (move.Last is null)
-        {
-            move.FirstAt = time.GetTimestamp();
-            move.FirstDone = progress.Done;
-        }
-
-        move.Last = progress;
-    }
 
     private static double? FractionDone(MoveProgress? progress)
     {

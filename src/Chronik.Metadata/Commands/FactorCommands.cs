@@ -5,7 +5,7 @@ namespace Chronik.Metadata;
 
 /// <summary>
 /// Changes the replication factor of topics. Removing a replica copies nothing, so those moves all begin at once. New replicas are left to
-/// the balancer, which adds a few at a time.
+/// the balancer, which limits how many it adds at once.
 /// </summary>
 internal static class FactorCommands
 {
