@@ -10,7 +10,7 @@ CHART = DOCS / "images/benchmarks.svg"
 
 # The label in the chart, and the section and first cell of a row whose next two cells are Chronik's and Kafka's.
 GROUPS = {
-    "More is better": [
+    "Defaults: Chronik syncs each write, and Kafka does not. More is better": [
         ("Write batches of 16 KiB", "Writing", "16 KiB batches, 6 partitions"),
         ("Write from 8 connections", "Writing", "48 partitions, 8 connections"),
         ("Write single records, 100 connections", "Writing", "one record of 100 B per request, 100 connections"),
@@ -20,12 +20,20 @@ GROUPS = {
         ("Read with 20 consumers", "Reading", "20 readers of the same 200 MB"),
         ("Read from the disk, beside a producer", "Reading", "1.6 GB from the disk, beside a producer"),
     ],
-    "Less is better": [
+    "Defaults. Less is better": [
         ("Start", "Start and rest", "process start, until Metadata is answered"),
         ("Memory after the start", "Start and rest", "memory 5 s later"),
     ],
+    "Neither syncs, on a faster machine. More is better": [
+        ("Write batches of 16 KiB", "Equal promises", "batches of 16 KiB, without fsync"),
+        ("Write single records, 2 in flight", "Equal promises", "single records with two requests in flight, without fsync"),
+    ],
+    "Both sync, on that machine. More is better": [
+        ("Write batches of 16 KiB", "Equal promises", "batches of 16 KiB, with fsync"),
+        ("Write single records, 2 in flight", "Equal promises", "single records with two requests in flight, with fsync"),
+    ],
 }
-BROKERS = {"Chronik, with fsync": "#0b6bcb", "Kafka 4.3.1, without fsync": "#a0a8b0"}
+BROKERS = {"Chronik": "#0b6bcb", "Kafka 4.3.1": "#a0a8b0"}
 WIDTH, MARGIN, LEFT, LONGEST, BAR, ROW = 760, 16, 290, 370, 14, 38
 
 

@@ -17,6 +17,7 @@ from concurrent.futures import Future, ThreadPoolExecutor, wait
 from pathlib import Path
 from typing import NamedTuple
 
+import garbage
 from brokers import CACHE, Broker, in_turn, load
 from cloud_disks import SYNC_DELAY_NS, CloudDisks
 from cluster import NODES, Cluster
@@ -45,13 +46,14 @@ class Goals(NamedTuple):
     p99_ms: Goal = None
     p99_to_kafka: Goal = None
     wal_mib: Goal = None
+    paused_ms: Goal = None
 
 
 ONE_NODE_GOALS = {
     Load(20, 20_000): Goals(p50_ms=("<=", 2 * (SYNC_DELAY_NS / 1e6 + 0.5))),  # Two syncs, each with 0.5 ms for the real disk.
     Load(1000, 20_000): Goals(p99_to_kafka=("<=", 2)),
     Load(1000, 40_000): Goals(p99_ms=("<=", 150), wal_mib=("<=", 1024)),
-    Load(4000, 20_000): Goals(p99_ms=("<=", 300), wal_mib=("<=", 1024)),
+    Load(4000, 20_000): Goals(p99_ms=("<=", 300), p99_to_kafka=("<=", 1.5), wal_mib=("<=", 1024), paused_ms=("<=", 10)),
 }
 
 
@@ -169,6 +171,7 @@ class Turn:
 
     def steady(self) -> None:
         self.prepare()
+        before = None if self.cluster.name == CACHE else garbage.count(self.cluster.nodes)
         producer, largest_wal = self.start_load(self.options.cloud_seconds), 0.0
         while self.cluster.name != CACHE and not producer.done():
             wait([producer], timeout=0.5)
@@ -181,6 +184,9 @@ class Turn:
         self.add("ack p50", "ms", report["p50_ms"], absolute=goals.p50_ms)
         self.add("ack p99", "ms", report["p99_ms"], absolute=goals.p99_ms, cache=goals.p99_to_kafka)
         self.add("CPU of all brokers", "s/GB", report["broker_cpu_s_per_gb"])
+        if before:
+            paused = garbage.count(self.cluster.nodes).paused_seconds - before.paused_seconds
+            self.add("pauses for garbage collection", "ms/s", 1000 * paused / report["wall_s"], absolute=goals.paused_ms)
         if largest_wal:
             self.add("largest WAL", "MiB", largest_wal, absolute=goals.wal_mib)
 

@@ -179,13 +179,14 @@ def measure(options, rows, home, work, brokers, table):
                 for cluster in in_turn(clusters, turn):
                     run(cluster)
 
-    fastest = {}
+    speeds = {}
 
     def produce(cluster):
         label = "3 nodes: produce, 6 partitions"
         before = None if cluster.name == CACHE else garbage.count(cluster.nodes)
         r = cluster.load("produce", "--topic", "six", "--seconds", options.seconds)
-        fastest[cluster.name] = max(fastest.get(cluster.name, 0), r.get("mb_s", 0))
+        if r.get("mb_s"):
+            speeds.setdefault(cluster.name, []).append(r["mb_s"])
         table.add(label, "MB/s", cluster.name, r.get("mb_s"), baseline=(">=", 1.8))
         table.add(label + ": CPU of all brokers", "s/GB", cluster.name, r.get("broker_cpu_s_per_gb"), baseline=("<=", 0.5))
         table.add(label + ": ack p99", "ms", cluster.name, r.get("p99_ms"))
@@ -193,16 +194,17 @@ def measure(options, rows, home, work, brokers, table):
             garbage.add(table, label, cluster.nodes, before, r)
 
     def half_load(cluster):
-        # Records of 1,033 bytes on the wire.
-        rate = int(fastest.get(cluster.name, 0) / 2 * 1e6 / 1033)
+        # All clusters get the same rate. Records have 1,033 bytes on the wire.
+        rate = int(min(map(statistics.median, speeds.values()), default=0) / 2 * 1e6 / 1033)
         if rate > 0:
             r = cluster.load("produce", "--topic", "six", "--rate", rate, "--seconds", options.seconds)
-            table.add("3 nodes: ack p99 at half load", "ms", cluster.name, r.get("p99_ms"), absolute=("<=", 50))
+            table.add(f"3 nodes: ack p99 at {rate * 1033 / 1e6:.0f} MB/s, half of the slowest cluster's speed", "ms", cluster.name,
+                      r.get("p99_ms"), cache=("<=", 1), absolute=("<=", 50))
 
     def open_loop(cluster):
         r = cluster.load("produce", "--topic", "six", "--rate", 10000, "--seconds", options.seconds)
         table.add("3 nodes: open loop 10 MB/s: ack p50", "ms", cluster.name, r.get("p50_ms"))
-        table.add("3 nodes: open loop 10 MB/s: ack p99", "ms", cluster.name, r.get("p99_ms"), cache=("<=", 1.5))
+        table.add("3 nodes: open loop 10 MB/s: ack p99", "ms", cluster.name, r.get("p99_ms"), cache=("<=", 1))
 
     def failover(cluster):
         r = cluster.gap("--topic", "gap", "--partitions", 30, *rf, "--seconds", options.failover)
@@ -212,7 +214,7 @@ def measure(options, rows, home, work, brokers, table):
         table.add(f"{label}, the worst of {options.rounds}", "ms", cluster.name, gap, summary=max)
         table.add("leader killed: partitions of others", "ms", cluster.name, r.get("other_ms"))
         label = f"leader killed: partitions of others, the worst of {options.rounds}"
-        table.add(label, "ms", cluster.name, r.get("other_ms"), absolute=("<=", 60), summary=max)
+        table.add(label, "ms", cluster.name, r.get("other_ms"), absolute=("<=", 50), summary=max)
 
     def rolling(cluster):
         r = cluster.rolling(5, "--topic", "rolling", "--partitions", 30, *rf, "--seconds", options.rolling)

@@ -1,4 +1,4 @@
-"""Reads from /metrics how much the nodes of Chronik allocate, and how often they run a full garbage collection."""
+"""Reads from /metrics how much the nodes of Chronik allocate, and what their garbage collections cost."""
 import contextlib
 import http.client
 import re
@@ -14,6 +14,7 @@ class Garbage(NamedTuple):
 
     allocated_bytes: float
     full_collections: float
+    paused_seconds: float
 
 
 def metrics(node: Broker) -> str:
@@ -29,7 +30,7 @@ def count(nodes: list[Broker]) -> Garbage:
     def mean(name: str) -> float:
         return statistics.mean(float(value) for value in re.findall(rf"^{name} (\S+)", pages, re.MULTILINE))
 
-    return Garbage(mean(r"dotnet_gc_heap_total_allocated\S*"), mean(r"dotnet_gc_collections\S*gen2\S*"))
+    return Garbage(mean(r"dotnet_gc_heap_total_allocated\S*"), mean(r"dotnet_gc_collections\S*gen2\S*"), mean(r"dotnet_gc_pause_time\S*"))
 
 
 def add(table: Table, label: str, nodes: list[Broker], before: Garbage, report: Report) -> None:

@@ -125,6 +125,7 @@ def run(options: Namespace, home: str | None, work: str, name: str, size: int, t
         node_mb = limited / size / 1e6
         progress(f"{name}: {label}: {report['mb_s']} MB/s")
         table.add(label, "MB/s", name, report["mb_s"])
+        table.add(f"{label}: what producers get of the limit", "x", name, report["mb_s"] / options.disk_limit, absolute=(">=", 0.8))
         table.add(f"{label}: bytes on a node's disk", "per produced byte", name, node_mb / report["mb"])
         table.add(f"{label}: use of the limit", "%", name, 100 * node_mb / report["wall_s"] / options.disk_limit)
         table.add(f"{label}: writes that the limits saw", "%", name, 100 * limited / everything, absolute=(">=", 90))
