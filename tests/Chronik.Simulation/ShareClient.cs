@@ -54,6 +54,10 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
     public void Begin()
     {
         sim.Topics.ForEach(group => Watch(group, RestoredStartOf(group)));
+        sim.Moves.Sent += (source, move) =>
+        {
+            if (move.Target.Topic != Topics.Data) _letters[source].Sends(move);
+        };
         sim.Moves.Arrived += (source, target, in batch) =>
         {
             if (target.Topic != Topics.Data) _letters[source].Arrives(target, batch);

@@ -15,6 +15,9 @@ internal sealed class LetterChecker(Simulation sim, Group group)
     private readonly HashSet<long> _rejected = [];
     private readonly HashSet<long> _letters = [];
     private readonly HashSet<(long Offset, TopicId Topic)> _copies = []; // A new topic for letters may get the open move again.
+    private readonly HashSet<(long Offset, TopicId Topic, int Partition)> _places = [];
+    private readonly Dictionary<long, string> _firstTopics = [];
+    private readonly HashSet<long> _redirected = []; // Their letter was sent to one topic, and then to another.
 
     /// <summary>After a take-over, the letters of the records before this offset may be missing or repeated.</summary>
     public long UncertainTo { get; init; }
@@ -32,15 +35,26 @@ internal sealed class LetterChecker(Simulation sim, Group group)
         }
     }
 
+    public void Sends(Delivery move)
+    {
+        foreach (RecordView letter in new RecordBatchView(move.Batch).Records())
+        {
+            long offset = OffsetOf(letter);
+            if (!_firstTopics.TryAdd(offset, move.Target.Topic) && _firstTopics[offset] != move.Target.Topic) _redirected.Add(offset);
+        }
+    }
+
     public void Arrives(Group target, in RecordBatchView batch)
     {
         sim.Used.Add(Feature.Letters);
         foreach (RecordView letter in batch.Records())
         {
-            if (!long.TryParse(Batches.Header(letter, DeadLetterHeaders.Offset), out long offset))
-                throw Violation("a letter has no offset");
+            long offset = OffsetOf(letter);
             if (offset < UncertainTo) continue;
-            if (!_copies.Add((offset, target.Id.Topic))) throw Violation($"record {offset} has two letters");
+            // A move that returns to its first topic goes to another partition if that topic has grown meanwhile.
+            bool isFirstInPartition = _places.Add((offset, target.Id.Topic, target.Id.Partition));
+            bool mayRepeat = isFirstInPartition && _redirected.Contains(offset);
+            if (!_copies.Add((offset, target.Id.Topic)) && !mayRepeat) throw Violation($"record {offset} has two letters");
             _letters.Add(offset);
         }
     }
@@ -58,6 +72,11 @@ internal sealed class LetterChecker(Simulation sim, Group group)
 
         foreach (long offset in _accepted.Intersect(_letters)) throw Violation($"the accepted record {offset} has a letter");
     }
+
+    private long OffsetOf(RecordView letter) =>
+        long.TryParse(Batches.Header(letter, DeadLetterHeaders.Offset), out long offset)
+            ? offset
+            : throw Violation("a letter has no offset");
 
     private SimulationFailure Violation(string what) => new($"group {group.Check.Name}: {what}");
 }

@@ -23,6 +23,8 @@ internal sealed class MoveTraffic
 
     public delegate void Arrival(Group source, Group target, in RecordBatchView batch);
 
+    public event Action<Group, Delivery>? Sent;
+
     public event Arrival? Arrived;
 
     /// <summary>A move has reached one of its steps at this node.</summary>
@@ -34,6 +36,7 @@ internal sealed class MoveTraffic
     public void Send(ReplicaHost source, Delivery move)
     {
         _sources[new RecordBatchView(move.Batch).ProducerId] = source.Group;
+        Sent?.Invoke(source.Group, move);
         MayKill(source.Node);
         NodeServices services = source.Node.Services!;
         services.Tasks.Run(async () =>
