@@ -9,6 +9,9 @@ internal sealed class MoveTracker(TimeProvider time)
     /// <summary>The pace is measured over a series of moves. After this time without a move, a new series begins.</summary>
     private static readonly TimeSpan PauseThatEndsSeries = TimeSpan.FromSeconds(10);
 
+    /// <summary>A series begins slowly, because few partitions move until their sizes are known.</summary>
+    private static readonly TimeSpan TimeToFindPace = TimeSpan.FromSeconds(10);
+
     private readonly Dictionary<PartitionId, Move> _moves = [];
     private long _version = -1; // The image that was read last.
     private long _seriesBeganAt; // When the current series of moves began.
@@ -86,14 +89,15 @@ internal sealed class MoveTracker(TimeProvider time)
     }
 
     /// <summary>
-    /// The estimated time for the current moves and <paramref name="more"/> others; null before the first move has ended.
+    /// The estimated time for the current moves and <paramref name="more"/> others; null while the pace is unknown.
     /// </summary>
     public double? SecondsLeft(int more)
     {
-        if (_completed == 0) return null;
+        TimeSpan elapsed = time.GetElapsedTime(_seriesBeganAt);
+        if (_completed == 0 || elapsed < TimeToFindPace) return null;
         bool isIdle = Count == 0 && (more == 0 || !IsSeriesRunning);
         if (isIdle) return null;
-        double secondsPerMove = time.GetElapsedTime(_seriesBeganAt).TotalSeconds / _completed;
+        double secondsPerMove = elapsed.TotalSeconds / _completed;
         return secondsPerMove * (Count + more);
     }
 

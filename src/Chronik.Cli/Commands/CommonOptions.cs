@@ -55,7 +55,7 @@ internal sealed class CommonOptions(Terminal terminal)
 
     public Option<double> Timeout { get; } = new("--timeout")
     {
-        Description = "How long to wait for an answer",
+        Description = "How long to wait for an answer; the default does not apply to the HTTP port",
         HelpName = "SECONDS",
         DefaultValueFactory = _ => DefaultTimeout,
         CustomParser = ReadSeconds,
