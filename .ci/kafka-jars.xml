@@ -1,4 +1,4 @@
-<!-- A Maven project that only names the jars for CHRONIK_KAFKA_HOME (docs/contributing.md). -->
+<!-- A Maven project that only names the jars for CHRONIK_KAFKA_HOME (docs/internals/contributing.md). -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>chronik</groupId>

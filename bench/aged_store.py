@@ -1,6 +1,6 @@
 """
-A stand-in for S3 on loopback, with the objects that a quiet partition leaves in many days (docs/formats.md, "Object store"). A real server
-would take longer to be filled with them than the row `aged` takes to run. It has one bucket, and checks no signatures.
+A stand-in for S3 on loopback, with the objects that a quiet partition leaves in many days (docs/internals/formats.md, "Object store").
+A real server would take longer to be filled with them than the row `aged` takes to run. It has one bucket, and checks no signatures.
 """
 import asyncio
 import bisect

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Draws the README's chart from the tables in docs/benchmarks.md. With --check, it fails if the chart is out of date."""
+"""Draws the README's chart from the tables in docs/reference/benchmarks.md. With --check, it fails if the chart is out of date."""
 import argparse
 import sys
 from html import escape
@@ -14,7 +14,7 @@ GROUPS = {
         ("Write batches of 16 KiB", "Writing", "16 KiB batches, 6 partitions"),
         ("Write from 8 connections", "Writing", "48 partitions, 8 connections"),
         ("Write single records, 100 connections", "Writing", "one record of 100 B per request, 100 connections"),
-        ("await ProduceAsync, 1 task", "Applications", "awaits `ProduceAsync` in 1 task"),
+        ("Write one record at a time", "One write at a time", "records of 1 KiB, each awaited"),
         ("await ProduceAsync, 50 tasks", "Applications", "awaits `ProduceAsync` in 50 tasks"),
         ("Transactions", "Applications", "commits transactions of 10 records"),
         ("Read with 20 consumers", "Reading", "20 readers of the same 200 MB"),
@@ -81,7 +81,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--check", action="store_true", help="compare instead of writing")
     options = parser.parse_args()
-    chart = draw((DOCS / "benchmarks.md").read_text(encoding="utf-8"))
+    chart = draw((DOCS / "reference/benchmarks.md").read_text(encoding="utf-8"))
     if not options.check:
         CHART.write_text(chart, encoding="utf-8")
     elif CHART.read_text(encoding="utf-8") != chart:

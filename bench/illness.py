@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """One of three nodes falls ill. Prints the longest pause of running producers and consumers, as a Markdown table.
 
-Needs root, cc, ip, kcat, a JDK, and Kafka's jars in $CHRONIK_KAFKA_HOME/libs. docs/benchmarks.md describes the method.
+Needs root, cc, ip, kcat, a JDK, and Kafka's jars in $CHRONIK_KAFKA_HOME/libs. bench/README.md describes the method.
 """
 import argparse
 import contextlib

@@ -6,7 +6,7 @@ import os
 JAVA_OPTIONS = ["-Xms256M", "-Xmx2G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35"]
 OWN_TOPICS = ["checkpoints.topic", "heartbeats.topic", "offset-syncs.topic", "config.storage", "offset.storage", "status.storage"]
 
-# As in docs/migration.md, but in the other direction and with one replica.
+# As in docs/migrate/back-to-kafka.md, but in the other direction and with one replica.
 GUIDE_SETTINGS = [
     "clusters=kafka, chronik",
     "kafka->chronik.enabled=true",

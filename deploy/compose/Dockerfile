@@ -4,7 +4,7 @@
 #   docker run -p 127.0.0.1:9092:9092 -p 127.0.0.1:9644:9644 -v chronik:/data chronik
 #
 # Port 9644 needs no password, and every client that reaches it can remove brokers: publish it on 127.0.0.1 only.
-# Port 8081 is for the schema registry, which is off by default (deploy/README.md).
+# Port 8081 is for the schema registry, which is off by default (docs/operate/docker.md).
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY . .

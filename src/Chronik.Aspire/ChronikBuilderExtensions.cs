@@ -53,7 +53,7 @@ public static class ChronikBuilderExtensions
         builder.WithHttpEndpoint(port: port, name: ChronikResource.RegistryEndpointName)
             .WithUrlForEndpoint(ChronikResource.RegistryEndpointName, url => url.DisplayText = "Schema registry");
 
-    /// <summary>Changes a setting of the broker. docs/configuration.md lists all keys.</summary>
+    /// <summary>Changes a setting of the broker. docs/reference/configuration.md lists all keys.</summary>
     /// <param name="builder">The broker.</param>
     /// <param name="key">The key, such as <c>chronik.broker.auto.create.topics.enable</c>.</param>
     /// <param name="value">The value.</param>

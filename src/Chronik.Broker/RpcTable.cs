@@ -25,8 +25,8 @@ internal sealed record RpcFormat(string Manifest, Type Type);
 
 /// <summary>All requests between nodes. A row has the types and manifests of a request and its answer, and the handler.</summary>
 /// <remarks>
-/// To add a request, add a row here and its manifests to docs/formats.md, and send it with <see cref="NodeRpcClient"/>. All changes of the
-/// metadata share the request <see cref="Submit"/>; <see cref="CommandConverter"/> names their commands.
+/// To add a request, add a row here and its manifests to docs/internals/formats.md, and send it with <see cref="NodeRpcClient"/>. All
+/// changes of the metadata share the request <see cref="Submit"/>; <see cref="CommandConverter"/> names their commands.
 /// </remarks>
 internal static class RpcTable
 {

@@ -39,7 +39,7 @@ public sealed class ChronikHostingOptions
     /// </summary>
     public IDictionary<string, Dictionary<string, string>> TopicSettings { get; } = new Dictionary<string, Dictionary<string, string>>();
 
-    /// <summary>Further settings, such as <c>chronik.http</c>. docs/configuration.md lists all keys.</summary>
+    /// <summary>Further settings, such as <c>chronik.http</c>. docs/reference/configuration.md lists all keys.</summary>
     public IDictionary<string, string> Settings { get; } = new Dictionary<string, string>();
 
     /// <exception cref="ChronikStartException">Two options contradict each other, or one does not exist.</exception>

@@ -5,7 +5,7 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Journal;
 
-/// <summary>The headers of the journal's records. They are a public contract (docs/journal.md).</summary>
+/// <summary>The headers of the journal's records. They are a public contract (docs/reference/journal.md).</summary>
 internal static class JournalHeaders
 {
     public const string Version = VersionHeader.Name;

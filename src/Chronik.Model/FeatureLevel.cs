@@ -6,7 +6,7 @@ namespace Chronik.Model;
 /// </summary>
 /// <remarks>
 /// A new record, message or file format belongs to the newest level. Nodes write it only from that level on, and the old format below it.
-/// They read the formats of all levels from <see cref="Oldest"/> on. docs/formats.md lists them.
+/// They read the formats of all levels from <see cref="Oldest"/> on. docs/internals/formats.md lists them.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class FeatureLevel

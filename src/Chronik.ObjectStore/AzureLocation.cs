@@ -16,7 +16,7 @@ internal sealed record AzureLocation(string Account, string Container, string Pr
     public const string ManagedIdentity = "managed-identity";
 
     public const string Advice = $"write {Form}, where KIND is {ConnectionString}, {Key}, {Sas}, {WorkloadIdentity} or {ManagedIdentity}. "
-        + "Secrets belong in environment variables (docs/azure.md)";
+        + "Secrets belong in environment variables (docs/operate/azure.md)";
 
     private const string Scheme = "azure://";
 

@@ -7,7 +7,8 @@ namespace Chronik.Storage;
 /// <remarks>
 /// It has two threads. One only writes and syncs the WAL. The other does the slow work: checkpoints, deletions, writing out segments and
 /// filling new WAL files with zeros. Each partition has one writer, its actor, which appends to the WAL and to the log, and requests
-/// checkpoints. Large flows get further threads, which sync their segments (<see cref="DirectWrites"/>). docs/formats.md shows the files.
+/// checkpoints. Large flows get further threads, which sync their segments (<see cref="DirectWrites"/>). docs/internals/formats.md shows
+/// the files.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeStorage : IDisposable

@@ -40,7 +40,9 @@ public sealed class ChronikBrokerOptions
     /// <summary>Serves the schema registry on a free port: see <see cref="ChronikBroker.SchemaRegistryUrl"/>.</summary>
     public bool SchemaRegistry { get; set; }
 
-    /// <summary>Further settings, such as <c>chronik.broker.auto.create.topics.enable</c>. docs/configuration.md lists all keys.</summary>
+    /// <summary>
+    /// Further settings, such as <c>chronik.broker.auto.create.topics.enable</c>. docs/reference/configuration.md lists all keys.
+    /// </summary>
     public IDictionary<string, string> Settings { get; } = new Dictionary<string, string>();
 
     /// <summary>Receives each line of the broker's log, on any thread. Exceptions that it throws are ignored.</summary>

@@ -50,7 +50,8 @@ public sealed partial class DocumentsTests
 
         IEnumerable<ApiKey> served = apis.Chunk(6).Select(api => (ApiKey)BinaryPrimitives.ReadInt16BigEndian(api))
             .Union([ApiKey.GetTelemetrySubscriptions, ApiKey.PushTelemetry]); // These two need a collector.
-        IEnumerable<string> listed = Name().Matches(DocumentCode.Section("docs/compatibility.md", "APIs")).Select(name => name.Value);
+        string table = DocumentCode.Section("docs/reference/compatibility.md", "APIs");
+        IEnumerable<string> listed = Name().Matches(table).Select(name => name.Value);
         Assert.Equal(served.Select(key => $"`{key}`").Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
     }
 

@@ -4,7 +4,7 @@ using Xunit.Sdk;
 
 namespace Chronik.Hosting.Tests;
 
-/// <summary>Runs the code of docs/tutorial.md. A cluster in this process stands in for <c>chronik local</c>.</summary>
+/// <summary>Runs the code of docs/start/tutorial.md. A cluster in this process stands in for <c>chronik local</c>.</summary>
 public sealed class TutorialTests
 {
     private const string Producer = "Write a producer";
@@ -67,5 +67,5 @@ public sealed class TutorialTests
     private static string[] OutputOf(string heading) => Block(heading, "text").TrimEnd().Split('\n');
 
     private static string Block(string heading, string language) =>
-        Assert.Single(DocumentCode.Blocks(DocumentCode.Section("docs/tutorial.md", heading), language));
+        Assert.Single(DocumentCode.Blocks(DocumentCode.Section("docs/start/tutorial.md", heading), language));
 }

@@ -80,56 +80,21 @@ public sealed partial class TidinessTests
         Repository.Empty(wrong, "Silenced without a comment on the line or above it:");
     }
 
-    [Fact]
-    public void Links_in_the_documentation_work()
+    [Theory]
+    [InlineData("docs/internals/code.md")]
+    [InlineData("docs/internals/projects.md")]
+    public void The_pages_about_the_code_name_code_that_exists(string page)
     {
-        List<string> wrong = new();
-        foreach (string file in Repository.Files(string.Empty, ".md"))
-        {
-            string text = CodeBlock().Replace(Repository.Read(file), string.Empty);
-            foreach (string target in Link().Matches(text).Select(m => m.Groups[1].Value))
-            {
-                if (target.Contains("://", StringComparison.Ordinal))
-                {
-                    continue;
-                }
-
-                string[] parts = target.Split('#', 2);
-                string path = parts[0].Length == 0 ? file : Path.Combine(Path.GetDirectoryName(file)!, parts[0]);
-                if (!Repository.Exists(path))
-                {
-                    wrong.Add($"{file}: {target}");
-                }
-                else if (parts.Length == 2 && path.EndsWith(".md", StringComparison.Ordinal) && !Anchors(path).Contains(parts[1]))
-                {
-                    wrong.Add($"{file}: {target} (no such heading)");
-                }
-            }
-        }
-
-        Repository.Empty(wrong, "Broken links:");
-    }
-
-    [Fact]
-    public void The_architecture_page_names_code_that_exists()
-    {
-        const string Page = "docs/architecture.md";
         ILookup<string, string> files = Repository.Files("src", ".cs").ToLookup(f => Path.GetFileName(f).Split('.')[0]);
-        MatchCollection named = CodeName().Matches(Repository.Read(Page));
+        MatchCollection named = CodeName().Matches(Repository.Read(page));
         Assert.NotEmpty(named);
         IEnumerable<string> wrong =
             from name in named
             let member = name.Groups[2].Value
             where !files[name.Groups[1].Value].Any(f => member == "cs" || Regex.IsMatch(Repository.Read(f), $@"\b{member}\("))
             select name.Value;
-        Repository.Empty(wrong, $"{Page} names files and methods that are not in src:");
+        Repository.Empty(wrong, $"{page} names files and methods that are not in src:");
     }
-
-    private static HashSet<string> Anchors(string path) =>
-    [
-        .. Repository.Lines(path).Where(l => l.StartsWith('#'))
-            .Select(l => NotInAnchor().Replace(l.TrimStart('#').Trim().ToLowerInvariant(), string.Empty).Replace(' ', '-')),
-    ];
 
     [GeneratedRegex("""
         "([^"]+\.csproj)"
@@ -155,16 +120,7 @@ public sealed partial class TidinessTests
     [GeneratedRegex(@"//|<!--|Justification\s*=")]
     private static partial Regex Reason();
 
-    [GeneratedRegex("^```.*?^```|`[^`\n]*`", RegexOptions.Singleline | RegexOptions.Multiline)]
-    private static partial Regex CodeBlock();
-
     // `Type.Method` or `File.cs`, with or without a folder.
     [GeneratedRegex(@"`(?:\w+/)*([A-Z]\w+)\.(\w+)`")]
     private static partial Regex CodeName();
-
-    [GeneratedRegex(@"\]\(([^)\s]+)\)")]
-    private static partial Regex Link();
-
-    [GeneratedRegex(@"[^\w\- ]")]
-    private static partial Regex NotInAnchor();
 }

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Chronik.Architecture.Tests;
 
-/// <summary>The traits that sort tests into the tiers of docs/contributing.md.</summary>
+/// <summary>The traits that sort tests into the tiers of docs/internals/contributing.md.</summary>
 public sealed partial class TierTests
 {
     private const string AllSystems = """[Trait("Systems", "All")]""";

@@ -1,4 +1,4 @@
-# The number of nodes. You can raise it at any time. To lower it, follow deploy/README.md.
+# The number of nodes. You can raise it at any time. To lower it, follow docs/operate/kubernetes.md.
 replicas: 3
 
 # Build the image with deploy/compose/Dockerfile, and push it to a registry that your cluster uses.
@@ -31,7 +31,7 @@ registry:
   hosts: [] # Host names that clients use besides those of the service, such as that of an Ingress. They replace chronik.http-hosts.
 
 # The continuous backup. Give it credentials with `envFrom` or `serviceAccountName`.
-# For Azure, the store is azure://ACCOUNT/CONTAINER/PREFIX?credentials=KIND (docs/azure.md).
+# For Azure, the store is azure://ACCOUNT/CONTAINER/PREFIX?credentials=KIND (docs/operate/azure.md).
 backup:
   store: ""       # s3://BUCKET/PREFIX, or http(s)://HOST:PORT/BUCKET/PREFIX for another server with the S3 API. Empty: no backup.
   allTopics: true # false: only the records of topics with remote.storage.enable=true are copied.
@@ -79,7 +79,8 @@ affinity: {} # A podAntiAffinity replaces the chart's own, which keeps the pods 
 topologySpreadConstraints: []
 
 # The broker's rack. The replicas of a partition are put in different racks. Empty: none.
-# $(POD_ZONE) is the zone of the pod's machine; it needs Kubernetes 1.35 (deploy/README.md). $(NODE_NAME) is the name of that machine.
+# $(POD_ZONE) is the zone of the pod's machine; it needs Kubernetes 1.35 (docs/reference/chart.md). $(NODE_NAME) is the name of that
+# machine.
 rack: ""
 
 # For all objects and pods, but not for volume claims.

@@ -47,7 +47,7 @@ namespace Chronik.Broker.Liveness;
 /// <para>
 /// <b>The argument fails</b> if a virtual machine is paused together with all its clocks. It also fails if a proxy between the nodes ends,
 /// because that closes and refuses connections like the end of a process. A former leader may then serve old reads for one more lease
-/// (docs/guarantees.md). No write is lost, because commits depend on no clock.
+/// (docs/reference/guarantees.md). No write is lost, because commits depend on no clock.
 /// </para>
 /// <para>
 /// Only <see cref="Tick"/> and <see cref="Lease"/> matter for safety. The other values decide how soon a node counts as lost. A wrong guess

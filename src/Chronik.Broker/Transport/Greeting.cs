@@ -56,7 +56,7 @@ internal sealed record Greeting(string From, string Text)
         {
             throw new PeerRejectedException(
                 "runs a release that cannot form a cluster with this one: stop all nodes, then start all of them on the same version "
-                + "(docs/operations.md)")
+                + "(docs/operate/cluster.md)")
             {
                 // An old node sends its public address after its lane, association, uid and frame limit.
                 Node = version == OldVersion && Read(rest, OldAddressAt, out _) is { } from ? from[(from.IndexOf('@') + 1)..] : null,

@@ -3,7 +3,7 @@ using static Chronik.Metadata.TopicConfigs;
 
 namespace Chronik.Metadata;
 
-/// <summary>The table of all topic configs. Validation, defaults, DescribeConfigs and docs/topic-settings.md use it.</summary>
+/// <summary>The table of all topic configs. Validation, defaults, DescribeConfigs and docs/reference/topic-settings.md use it.</summary>
 internal static class TopicConfigTable
 {
     private const string MaxLong = "9223372036854775807";

@@ -4,7 +4,7 @@ using static Chronik.Metadata.TopicChangeKind;
 namespace Chronik.Metadata;
 
 /// <param name="Kinds">The commands that must keep the rule.</param>
-/// <param name="Doc">The rule as a sentence in docs/topic-settings.md.</param>
+/// <param name="Doc">The rule as a sentence in docs/reference/topic-settings.md.</param>
 /// <param name="Check">Returns why a change breaks the rule; null if it does not.</param>
 internal sealed record TopicRule(
     TopicChangeKind Kinds, string Doc, Func<TopicChange, string?> Check, KafkaError Error = KafkaError.InvalidConfig);

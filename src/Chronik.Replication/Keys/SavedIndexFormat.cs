@@ -10,7 +10,7 @@ internal readonly record struct CleanedOffsets(KafkaOffset CleanedTo, KafkaOffse
     public static CleanedOffsets Of(PartitionLog log) => new(log.Cleaning.CleanedTo, log.Cleaning.TombstonesTo);
 }
 
-/// <summary>The first block of a saved index. See docs/formats.md.</summary>
+/// <summary>The first block of a saved index. See docs/internals/formats.md.</summary>
 /// <param name="Kind">Differs between indexes with versions, without, and of each header.</param>
 internal readonly record struct SavedIndexHeader(KeyHash Hash, long Kind, CleanedOffsets Cleaned)
 {

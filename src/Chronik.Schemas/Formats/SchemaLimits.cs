@@ -1,6 +1,8 @@
 namespace Chronik.Schemas;
 
-/// <summary>Fixed limits, which keep the stack, the memory and the time of one request bounded. docs/limits.md lists them.</summary>
+/// <summary>
+/// Fixed limits, which keep the stack, the memory and the time of one request bounded. docs/reference/limits.md lists them.
+/// </summary>
 internal static class SchemaLimits
 {
     /// <summary>Bytes of a schema's text.</summary>

@@ -241,7 +241,8 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     private PeerTlsMode ClusterTls()
     {
         if (layers.Akka.GetBoolean(ClusterSettings.SslKey))
-            throw new ChronikStartException($"{ClusterSettings.SslKey} has no effect: set {ClusterSettings.TlsKey} (docs/security.md)");
+            throw new ChronikStartException(
+                $"{ClusterSettings.SslKey} has no effect: set {ClusterSettings.TlsKey} (docs/operate/security.md)");
         return Text(ClusterSettings.TlsKey) switch
         {
             "off" => PeerTlsMode.Off,

@@ -30,7 +30,7 @@ internal sealed record StoredCheckpoint(PartitionId Group, Checkpoint Checkpoint
     public StoredCheckpoint WithoutState() => this with { Checkpoint = Checkpoint with { State = default } };
 }
 
-/// <summary>Reads and writes checkpoint files, one per partition, each replaced as a whole. See docs/formats.md.</summary>
+/// <summary>Reads and writes checkpoint files, one per partition, each replaced as a whole. See docs/internals/formats.md.</summary>
 internal static class CheckpointFile
 {
     public const string Suffix = ".checkpoint";

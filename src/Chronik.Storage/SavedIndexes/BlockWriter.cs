@@ -7,7 +7,7 @@ namespace Chronik.Storage;
 /// <summary>Where a block begins, and the checksum of all numbers before it. So no block of another file fits there.</summary>
 internal readonly record struct BlockPosition(long Position, uint Crc);
 
-/// <summary>Writes numbers of 64 bits, in blocks with a checksum. See docs/formats.md.</summary>
+/// <summary>Writes numbers of 64 bits, in blocks with a checksum. See docs/internals/formats.md.</summary>
 internal sealed class BlockWriter(IDiskFile file, BlockPosition from) : IDisposable
 {
     /// <summary>The most numbers in a block. The first is its header: the checksum, and above it the count of the others.</summary>

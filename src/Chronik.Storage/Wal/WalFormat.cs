@@ -37,7 +37,7 @@ internal readonly record struct WalPosition(long Generation, long Position) : IC
     public override string ToString() => $"file {Generation} position {Position}";
 }
 
-/// <summary>The header of each record, 72 bytes. Little-endian; see docs/formats.md.</summary>
+/// <summary>The header of each record, 72 bytes. Little-endian; see docs/internals/formats.md.</summary>
 [StructLayout(LayoutKind.Sequential, Pack = 1)]
 internal struct WalHeader
 {

@@ -3,7 +3,9 @@ using Chronik.Model;
 
 namespace Chronik.Storage;
 
-/// <summary>The payload of a reference record: where a batch lies among the files of its partition. See docs/formats.md.</summary>
+/// <summary>
+/// The payload of a reference record: where a batch lies among the files of its partition. See docs/internals/formats.md.
+/// </summary>
 [StructLayout(LayoutKind.Sequential, Pack = 1)]
 internal readonly record struct WalReference(SegmentName Segment, int Position, BatchStamp Batch)
 {

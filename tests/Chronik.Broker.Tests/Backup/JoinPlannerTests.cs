@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace Chronik.Broker.Tests;
 
-/// <summary>The default settings, and one object every ten minutes. docs/benchmarks.md has figures from the output.</summary>
+/// <summary>The default settings, and one object every ten minutes. docs/reference/benchmarks.md has figures from the output.</summary>
 public sealed class JoinPlannerTests(ITestOutputHelper output)
 {
     private const int Day = 144;

@@ -341,7 +341,7 @@ public sealed class PeerTransportTests : IAsyncLifetime
 
     private const string TooOld =
         "runs a release that cannot form a cluster with this one: stop all nodes, then start all of them on the same version "
-        + "(docs/operations.md)";
+        + "(docs/operate/cluster.md)";
 
     /// <summary>The first bytes of release 1: a preface, some numbers, two texts.</summary>
     private static byte[] OldGreeting(byte[] numbers, string from, string text)

@@ -10,7 +10,7 @@ namespace Chronik.EndToEnd.Tests.Days;
 /// </summary>
 public sealed class OperatorDayTests(ITestOutputHelper output)
 {
-    private const string HowToRecord = "\"An operator's days\" in docs/contributing.md says how to record them again.";
+    private const string HowToRecord = "\"An operator's days\" in docs/internals/long-tests.md says how to record them again.";
 
     private static readonly string Folder = Path.Combine(Shell.Repository, "tests", "Chronik.EndToEnd.Tests", "Days");
 

@@ -2,7 +2,7 @@ using System.IO.Enumeration;
 
 namespace Chronik.EndToEnd.Tests.Days;
 
-/// <summary>A command of a day's script, with the indented lines below it. docs/contributing.md has the notation.</summary>
+/// <summary>A command of a day's script, with the indented lines below it. docs/internals/long-tests.md has the notation.</summary>
 internal sealed class Step
 {
     private static readonly string[] Keywords = ["until", "only", "omit", "varies", "now", "corrects"];

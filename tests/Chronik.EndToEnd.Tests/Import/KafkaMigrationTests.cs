@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace Chronik.EndToEnd.Tests.Import;
 
-/// <summary>Follows docs/migration.md from three nodes of Apache Kafka to three of Chronik, with live writes and kills.</summary>
+/// <summary>Follows docs/migrate/from-kafka.md from three nodes of Apache Kafka to three of Chronik, with live writes and kills.</summary>
 [Collection(Scenario.Collection)]
 public sealed class KafkaMigrationTests(ITestOutputHelper output) : MigrationTest(output)
 {

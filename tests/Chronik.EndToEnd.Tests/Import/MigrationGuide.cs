@@ -3,14 +3,16 @@ using Xunit.Abstractions;
 
 namespace Chronik.EndToEnd.Tests.Import;
 
-/// <summary>Runs the import's commands from docs/migration.md. Only the addresses and the password's input differ from the page.</summary>
+/// <summary>
+/// Runs the import's commands from docs/migrate/from-kafka.md. Only the addresses and the password's input differ from the page.
+/// </summary>
 internal sealed partial class MigrationGuide(string folder, Side kafka, Side chronik, ITestOutputHelper output)
 {
     public const string StreamsSection = "\n### Kafka Streams\n";
 
-    private static readonly string Page = File.ReadAllText(Path.Combine(Shell.Repository, "docs", "migration.md"));
+    private static readonly string Page = File.ReadAllText(Path.Combine(Shell.Repository, "docs/migrate/from-kafka.md"));
 
-    private readonly string[] _commands = CommandsBetween("\n## Plan\n", "\n## When a topic stops\n");
+    private readonly string[] _commands = CommandsBetween("\n## Plan\n", "\n## What differs\n");
     private readonly HashSet<string> _used = [];
 
     public IEnumerable<string> UnusedIn(string section) => CommandsBetween(section, "\n#").Except(_used);

@@ -3,7 +3,9 @@ using Xunit.Abstractions;
 
 namespace Chronik.EndToEnd.Tests.Import;
 
-/// <summary>Three nodes of Apache Kafka and three of Chronik, with TLS, logins and ACLs, and the commands of docs/migration.md.</summary>
+/// <summary>
+/// Three nodes of Apache Kafka and three of Chronik, with TLS, logins and ACLs, and the commands of docs/migrate/from-kafka.md.
+/// </summary>
 public abstract class MigrationTest : IAsyncLifetime
 {
     private readonly List<(string Name, Background Program)> _programs = [];

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace Chronik.EndToEnd.Tests.Import;
 
-/// <summary>Moves an application of Kafka Streams with exactly-once by the steps of docs/migration.md.</summary>
+/// <summary>Moves an application of Kafka Streams with exactly-once by the steps of docs/migrate/from-kafka.md.</summary>
 [Collection(Scenario.Collection)]
 public sealed class StreamsMigrationTests(ITestOutputHelper output) : MigrationTest(output)
 {

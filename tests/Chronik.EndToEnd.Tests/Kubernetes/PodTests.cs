@@ -10,7 +10,7 @@ using Xunit.Sdk;
 
 namespace Chronik.EndToEnd.Tests.Kubernetes;
 
-/// <summary>The chart's pods as processes, with the commands of deploy/README.md. Prints the longest pause of writes.</summary>
+/// <summary>The chart's pods as processes, with the commands of docs/operate/kubernetes.md. Prints the longest pause of writes.</summary>
 [Collection(Scenario.Collection)]
 [Trait("Tier", "3")]
 public sealed class PodTests(ITestOutputHelper output)

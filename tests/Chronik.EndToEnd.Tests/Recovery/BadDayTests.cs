@@ -4,7 +4,7 @@ using Chronik.EndToEnd.Tests.Clusters.Processes;
 namespace Chronik.EndToEnd.Tests.Recovery;
 
 /// <summary>
-/// Lives through the table of docs/backup.md, and runs its commands as they are printed. It waits for two watches of 30 s.
+/// Lives through the table of docs/operate/restore.md, and runs its commands as they are printed. It waits for two watches of 30 s.
 /// </summary>
 [Trait("Tier", "3")]
 public sealed class BadDayTests : IDisposable
@@ -14,7 +14,7 @@ public sealed class BadDayTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-bad-days-").FullName;
     private readonly List<string> _rows =
     [
-        .. File.ReadLines(Path.Combine(Shell.Repository, "docs/backup.md"))
+        .. File.ReadLines(Path.Combine(Shell.Repository, "docs/operate/restore.md"))
             .TakeWhile(line => !line.StartsWith("##", StringComparison.Ordinal))
             .Where(line => line.StartsWith('|') && line.Contains("`chronik ", StringComparison.Ordinal)),
     ];

@@ -5,7 +5,9 @@ using Xunit.Abstractions;
 
 namespace Chronik.EndToEnd.Tests.Soak;
 
-/// <summary>The steps of docs/upgrades.md, from the program of the last release. Single threads of the nodes stall at random.</summary>
+/// <summary>
+/// The steps of docs/operate/upgrades.md, from the program of the last release. Single threads of the nodes stall at random.
+/// </summary>
 [Collection(Scenario.Collection)]
 [Trait("Tier", "3")]
 public sealed class ReleaseUpgradeTests(ITestOutputHelper output)

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace Chronik.EndToEnd.Tests.Standalone;
 
 /// <summary>
-/// The promises of docs/hosting.md to users who have a git URL and no checkout. Tests the last commit, without later changes.
+/// The promises of docs/start/install.md to users who have a git URL and no checkout. Tests the last commit, without later changes.
 /// </summary>
 [Collection(nameof(Installation))]
 [Trait("Tier", "3")]
@@ -73,12 +73,10 @@ public sealed class InstallTests(Installation user)
             await AssertJournalAndQueueAsync(chronik, tool.Bootstrap);
         }
 
-        string page = await File.ReadAllTextAsync(Path.Combine(Shell.Repository, "docs", "hosting.md"));
-        string output = await RunAsync("Chronik.Akka", CodeOf(page, "csharp"));
+        string output = await RunAsync("Chronik.Akka", CodeOf(Page("embedding.md"), "csharp"));
         Assert.Contains("Kafka clients connect to 127.0.0.1:", output, StringComparison.Ordinal);
 
-        string inside = page[page.IndexOf("## In an Akka.NET application", StringComparison.Ordinal)..];
-        output = await RunAsync("Chronik.Hosting", CodeOf(inside, "csharp"));
+        output = await RunAsync("Chronik.Hosting", CodeOf(Page("actors.md"), "csharp"));
         Assert.Contains("The order is on disk, at offset 0", output, StringComparison.Ordinal);
 
         string readme = await File.ReadAllTextAsync(Path.Combine(Shell.Repository, "src", "Chronik.Testing", "README.md"));
@@ -86,7 +84,7 @@ public sealed class InstallTests(Installation user)
         output = await RunAsync("Chronik.Testing", code);
         Assert.Contains("Produce v9 from test: ok", output, StringComparison.Ordinal);
 
-        string test = readme[readme.IndexOf("## When a test fails", StringComparison.Ordinal)..];
+        string test = Page("testing.md").Split("## When a test fails")[1];
         foreach (string xunit in (string[])["xunit", "xunit.v3"])
         {
             string package = xunit == "xunit" ? "Chronik.Testing.Xunit" : "Chronik.Testing.XunitV3";
@@ -178,6 +176,8 @@ public sealed class InstallTests(Installation user)
             <ItemGroup>{string.Concat(references.Select(reference => $"<PackageReference {reference}"))}</ItemGroup>
             """;
     }
+
+    private static string Page(string name) => File.ReadAllText(Path.Combine(Shell.Repository, "docs", "build", name));
 
     private static string CodeOf(string page, string language) =>
         Regex.Match(page, $"^```{language}\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline).Groups[1].Value;

@@ -3,11 +3,11 @@ using System.Text.RegularExpressions;
 
 namespace Chronik.EndToEnd.Tests.Standalone;
 
-/// <summary>Follows docs/security.md and its reference: runs each command, and restarts the broker with each configuration.</summary>
+/// <summary>Follows the pages on security: runs each command, and restarts the broker with each configuration.</summary>
 /// <remarks>Only places differ from the page: addresses are on loopback, ports are free ones, and /etc/chronik is elsewhere.</remarks>
 public sealed partial class SecurityPageTests : IDisposable
 {
-    private const string RunningCluster = "## From plain to secure, without a stop";
+    private const string RunningCluster = "# Secure a running cluster";
 
     /// <summary>These sections begin with a new broker without security. In the others, settings add to those before.</summary>
     private static readonly string[] NewBeginnings = ["## Secure a new cluster", "## Kafka clients", RunningCluster];
@@ -29,8 +29,8 @@ public sealed partial class SecurityPageTests : IDisposable
     public async Task All_commands_work_as_printed_and_leave_no_endpoint_open()
     {
         await SecureNewClusterAsync();
-        await FollowAsync(Page("security-reference.md"));
-        await FollowAsync(RunningCluster + Page("security.md").Split(RunningCluster)[1]);
+        await FollowAsync(Page("reference/security.md"));
+        await FollowAsync(Page("operate/secure-a-running-cluster.md"));
         AssertNoEndpointIsOpen();
     }
 
@@ -39,7 +39,7 @@ public sealed partial class SecurityPageTests : IDisposable
     public async Task The_commands_for_TLS_and_the_first_login_work_as_printed()
     {
         await SecureNewClusterAsync();
-        await FollowAsync(Before("The broker reads the file once", Page("security-reference.md")));
+        await FollowAsync(Before("The broker reads the file once", Page("reference/security.md")));
     }
 
     private static string Page(string name) => File.ReadAllText(Path.Combine(Shell.Repository, "docs", name));
@@ -49,7 +49,7 @@ public sealed partial class SecurityPageTests : IDisposable
     /// <summary>Also creates the certificates that all other sections use.</summary>
     private async Task SecureNewClusterAsync()
     {
-        await FollowAsync(Before(RunningCluster, Page("security.md")));
+        await FollowAsync(Page("operate/security.md"));
         AssertNoEndpointIsOpen();
     }
 
@@ -122,7 +122,7 @@ public sealed partial class SecurityPageTests : IDisposable
         _broker = null;
     }
 
-    [GeneratedRegex(@"^## [^\n]*|^```(?<language>\w+)\n(?<code>.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
+    [GeneratedRegex(@"^##? [^\n]*|^```(?<language>\w+)\n(?<code>.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Part();
 
     [GeneratedRegex("^chronik --config .*", RegexOptions.Multiline)]

@@ -6,7 +6,9 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.EndToEnd.Tests.Year;
 
-/// <summary>Measures what the cluster uses at the end of a month, and says what must be flat. docs/contributing.md says why.</summary>
+/// <summary>
+/// Measures what the cluster uses at the end of a month, and says what must be flat. docs/internals/long-tests.md says why.
+/// </summary>
 internal sealed class Census(TestCluster cluster, string store, Report report)
 {
     private const string Offsets = "__consumer_offsets";

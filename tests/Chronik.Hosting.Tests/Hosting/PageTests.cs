@@ -8,7 +8,7 @@ public sealed class PageTests
     public void The_page_shows_the_sample()
     {
         string program = File.ReadAllText(Path.Combine(Repository(), "samples", "Shop", "Program.cs"));
-        string page = File.ReadAllText(Path.Combine(Repository(), "docs", "hosting.md"));
+        string page = File.ReadAllText(Path.Combine(Repository(), "docs", "build", "actors.md"));
         Assert.Contains($"```csharp\n{program}```", page, StringComparison.Ordinal);
     }
 

@@ -14,7 +14,7 @@ public sealed class JournalSetupTests
     public async Task The_HOCON_of_the_manual_gives_a_journal_with_large_snapshots_and_queries()
     {
         await using ChronikBroker broker = await ChronikBroker.StartAsync();
-        string hocon = Assert.Single(DocumentCode.Blocks(DocumentCode.Read("docs/journal.md"), "hocon"));
+        string hocon = Assert.Single(DocumentCode.Blocks(DocumentCode.Read("docs/reference/journal.md"), "hocon"));
         using ActorSystem system = ActorSystem.Create("shop", hocon.Replace("localhost:9092", broker.BootstrapServers));
         string state = new('x', 3_000_000);
         Notebook anna = await Notebook.OpenAsync(system, "anna");

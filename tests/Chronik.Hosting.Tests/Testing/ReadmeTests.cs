@@ -11,7 +11,7 @@ public sealed class ReadmeTests
     [Fact]
     public void The_readme_shows_the_test_that_runs_in_the_sample()
     {
-        string shown = Assert.Single(DocumentCode.Blocks(DocumentCode.Section("src/Chronik.Testing/README.md", "Lose a broker"), "csharp"));
+        string shown = Assert.Single(DocumentCode.Blocks(DocumentCode.Section("docs/build/testing.md", "Lose a broker"), "csharp"));
         string indented = string.Join('\n', shown.Split('\n').Select(line => line.Length > 0 ? $"    {line}" : line));
         Assert.Contains(indented, DocumentCode.Read("samples/Samples.Tests/OrderServiceTests.cs"), StringComparison.Ordinal);
     }

@@ -203,7 +203,7 @@ public sealed class BrowserTests(ConsoleBroker broker, Browser browser)
 
     private Task<Tab> OpenAsync(string address) => browser.OpenAsync(broker.Host.HttpAddress, address);
 
-    /// <summary>Passes the requests below a path on, with their own Host, as docs/console.md asks of a proxy.</summary>
+    /// <summary>Passes the requests below a path on, with their own Host, as docs/operate/console.md asks of a proxy.</summary>
     private static async Task<WebApplication> StartProxyAsync(HttpClient behind, string path)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());

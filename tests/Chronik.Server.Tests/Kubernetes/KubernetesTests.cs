@@ -107,7 +107,7 @@ public sealed class KubernetesTests
             Directory.Delete(folder, recursive: true);
         }
 
-        static string Example(string language) => Repository.Read("deploy/README.md").Split($"```{language}")[1].Split("```")[0];
+        static string Example(string language) => Repository.Read("docs/reference/chart.md").Split($"```{language}")[1].Split("```")[0];
     }
 
     [HelmFact]

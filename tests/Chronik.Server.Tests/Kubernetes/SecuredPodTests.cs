@@ -8,7 +8,9 @@ using k8s.Models;
 
 namespace Chronik.Server.Tests;
 
-/// <summary>Commands in a pod that is secured as deploy/README.md says. Only folders and addresses differ from the pod's.</summary>
+/// <summary>
+/// Commands in a pod that is secured as docs/reference/chart.md says. Only folders and addresses differ from the pod's.
+/// </summary>
 public sealed class SecuredPodTests : IDisposable
 {
     private const string Password = "first";
@@ -46,7 +48,8 @@ public sealed class SecuredPodTests : IDisposable
         }
     }
 
-    private static string Example(string language) => Repository.Read("deploy/README.md").Split($"```{language}")[1].Split("```")[0];
+    private static string Example(string language) =>
+        Repository.Read("docs/reference/chart.md").Split($"```{language}")[1].Split("```")[0];
 
     private ChronikOptions SecuredOptions()
     {

@@ -10,7 +10,7 @@ using Chronik.Server.Tests.Tls;
 
 namespace Chronik.Server.Tests.Logins;
 
-/// <summary>A running cluster gets TLS, logins and ACLs, one node at a time, as docs/security.md says.</summary>
+/// <summary>A running cluster gets TLS, logins and ACLs, one node at a time, as docs/operate/secure-a-running-cluster.md says.</summary>
 public sealed class MovingTests : IDisposable
 {
     private const int Nodes = 3;

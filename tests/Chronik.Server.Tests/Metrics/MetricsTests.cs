@@ -11,13 +11,15 @@ using Chronik.WebConsole;
 
 namespace Chronik.Server.Tests.Metrics;
 
-/// <summary>Every metric must have a help text and a place in docs/metrics.md, and must change with the event that it counts.</summary>
+/// <summary>
+/// Every metric must have a help text and a place in docs/reference/metrics.md, and must change with the event that it counts.
+/// </summary>
 /// <remarks>Runs alone, because the metrics cover every node in the process.</remarks>
 [Collection(nameof(MetricsTests))]
 [CollectionDefinition(nameof(MetricsTests), DisableParallelization = true)]
 public sealed class MetricsTests
 {
-    internal const string Page = "docs/metrics.md";
+    internal const string Page = "docs/reference/metrics.md";
     private const string Head = "| metric | kind | labels | unit | meaning |\n|---|---|---|---|---|\n";
 
     /// <summary>Names that dashboards rely on; they must never change.</summary>
@@ -219,9 +221,10 @@ public sealed class MetricsTests
             # Metrics
 
             A test writes this page from the code: change the texts there. Every node serves its own metrics for Prometheus at
-            `http://HOST:9644/metrics` ([scrape configuration](../deploy/prometheus/prometheus.yaml),
-            [alerts](../deploy/prometheus/alerts.yaml), [dashboard](../deploy/grafana/chronik.json)). [Troubleshooting](troubleshooting.md)
-            explains unusual values. If `OTEL_EXPORTER_OTLP_ENDPOINT` is set, a node also sends its metrics there.
+            `http://HOST:9644/metrics` ([scrape configuration](../../deploy/prometheus/prometheus.yaml),
+            [alerts](../../deploy/prometheus/alerts.yaml), [dashboard](../../deploy/grafana/chronik.json)).
+            [Troubleshooting](../troubleshooting.md) explains unusual values.
+            If `OTEL_EXPORTER_OTLP_ENDPOINT` is set, a node also sends its metrics there.
 
             Counters and gauges start with the value 0. Histograms appear with their first value, as the series `_bucket`, `_sum` and
             `_count`. The label `otel_scope_name` is the heading below. The metrics of the .NET runtime are called `dotnet_*`.
@@ -272,8 +275,8 @@ public sealed class MetricsTests
               those that have stalled for {LagRules.StandstillMs / 1000} s, then those with the most records.
               The [console](console.md#groups) shows all. The metrics of rebalances have at most as many groups.
             - **An unknown value has no series**, for example while a partition has no leader. A topic that the members no longer read
-              has only a lag in records. [Delete its offsets](groups.md#lag) to remove that.
-            - **With ACLs**, the caller needs [Describe on the group and on the topic](security-reference.md#http-port).
+              has only a lag in records. [Delete its offsets](../build/consumer-groups.md#lag) to remove that.
+            - **With ACLs**, the caller needs [Describe on the group and on the topic](security.md#http-port).
             - **After a restore**, the lag in records includes the skipped offsets, about a billion, until the group reads the next
               record. Base alerts on the metrics in seconds.
             - A group's name with control characters, or with over {GroupSeries.NameMax} characters, is cut and ends with `~` and a hash.

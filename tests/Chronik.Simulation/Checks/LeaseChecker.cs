@@ -8,7 +8,9 @@ internal sealed class LeaseChecker(Simulation sim)
     private readonly long[] _voidUntil = new long[sim.Parameters.Nodes];
     private readonly long[,] _fineAt = new long[sim.Parameters.Nodes, sim.Topics.GroupsMax];
 
-    /// <summary>Another node believes that this node's process has ended. Leases promise nothing then (docs/guarantees.md).</summary>
+    /// <summary>
+    /// Another node believes that this node's process has ended. Leases promise nothing then (docs/reference/guarantees.md).
+    /// </summary>
     public void Void(Node node) => _voidUntil[node.Id] = sim.Now + (2 * node.TimeoutFactor * sim.Parameters.LeaseMicros);
 
     public bool IsVoid(Node node) => sim.Now < _voidUntil[node.Id];

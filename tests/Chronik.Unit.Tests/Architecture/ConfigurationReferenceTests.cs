@@ -3,11 +3,11 @@ using System.Text.RegularExpressions;
 
 namespace Chronik.Architecture.Tests;
 
-/// <summary>hocon/reference.conf is the only place that explains the keys; docs/configuration.md is generated from it.</summary>
+/// <summary>hocon/reference.conf is the only place that explains the keys; docs/reference/configuration.md is generated from it.</summary>
 public sealed partial class ConfigurationReferenceTests
 {
     private const string Reference = "hocon/reference.conf";
-    private const string Page = "docs/configuration.md";
+    private const string Page = "docs/reference/configuration.md";
 
     [Fact]
     public void Every_key_has_a_comment()
@@ -52,12 +52,12 @@ public sealed partial class ConfigurationReferenceTests
         StringBuilder page = new("""
             # Configuration
 
-            A test writes this page from [hocon/reference.conf](../hocon/reference.conf): change the texts there.
+            A test writes this page from [hocon/reference.conf](../../hocon/reference.conf): change the texts there.
 
             You set keys in a [HOCON](https://github.com/lightbend/config/blob/main/HOCON.md) file (`--config FILE`), with
             `--set KEY=VALUE`, or with a short option such as `--data DIR` (`--help` lists them). The command line takes precedence. Keys
             below `akka` go to Akka.NET. Sizes are bytes, or for example `64 KiB`; durations for example `500 ms`, `10 s`, `5 m`.
-            `--config` also takes the [`server.properties`](migration.md#settings) of a Kafka broker.
+            `--config` also takes the [`server.properties`](import.md#settings) of a Kafka broker.
             [Topic settings](topic-settings.md) have their own page.
 
             An unknown key or an invalid value ends the start with one line that names it, before anything on disk has changed.

@@ -4,7 +4,8 @@ using System.Text.RegularExpressions;
 namespace Chronik.Architecture.Tests;
 
 /// <summary>
-/// The dashboard and the alerts must use existing metrics and labels. docs/metrics.md lists them; another test generates it from the code.
+/// The dashboard and the alerts must use existing metrics and labels. docs/reference/metrics.md lists them; another test generates it from
+/// the code.
 /// </summary>
 public sealed partial class DashboardTests
 {
@@ -34,7 +35,7 @@ public sealed partial class DashboardTests
                 .Select(label => $"{Dashboard}: {title}: its legend names {label}, which no metric of it has"));
         }
 
-        Repository.Empty(wrong, "Not as docs/metrics.md says:");
+        Repository.Empty(wrong, "Not as docs/reference/metrics.md says:");
     }
 
     /// <summary>With a query for the whole time range, a tile would keep its last value when all nodes are down.</summary>
@@ -69,7 +70,7 @@ public sealed partial class DashboardTests
             if (!rule.ContainsKey("summary") || !rule.ContainsKey("labels")) wrong.Add($"{name} lacks a summary or a severity");
         }
 
-        Repository.Empty(wrong, "Not as docs/metrics.md says:");
+        Repository.Empty(wrong, "Not as docs/reference/metrics.md says:");
     }
 
     [Fact]
@@ -77,7 +78,7 @@ public sealed partial class DashboardTests
     {
         Dictionary<string, (string Kind, string[] Labels)> known = Known();
         IEnumerable<string> wrong =
-            from file in (string[])[Runbook, "README.md", "deploy/README.md"]
+            from file in Repository.Files("docs/operate", ".md").Concat([Runbook, "README.md", "docs/reference/chart.md"])
             from match in MetricName().Matches(Repository.Read(file))
             where !known.ContainsKey(match.Value)
             select $"{file}: {match.Value}";
@@ -126,7 +127,7 @@ public sealed partial class DashboardTests
     }
 
     private static Dictionary<string, (string Kind, string[] Labels)> Known() =>
-        Repository.Lines("docs/metrics.md").Select(l => Row().Match(l)).Where(m => m.Success).ToDictionary(
+        Repository.Lines("docs/reference/metrics.md").Select(l => Row().Match(l)).Where(m => m.Success).ToDictionary(
             m => m.Groups[1].Value,
             m => (m.Groups[2].Value, Quoted().Matches(m.Groups[3].Value).Select(label => label.Groups[1].Value).ToArray()));
 

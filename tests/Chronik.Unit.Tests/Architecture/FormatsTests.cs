@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Chronik.Architecture.Tests;
 
-/// <summary>docs/formats.md lists every format in logs and between nodes, so that a new one is a conscious decision.</summary>
+/// <summary>docs/internals/formats.md lists every format in logs and between nodes, so that a new one is a conscious decision.</summary>
 public sealed partial class FormatsTests
 {
-    private const string Page = "docs/formats.md";
+    private const string Page = "docs/internals/formats.md";
 
     [Fact]
     public void Every_record_and_message_is_on_the_page_of_formats()

@@ -3,23 +3,25 @@ using Chronik.Metadata;
 
 namespace Chronik.Architecture.Tests;
 
-/// <summary>docs/topic-settings.md is generated from <see cref="TopicConfigTable"/> and <see cref="TopicRules"/>.</summary>
+/// <summary>docs/reference/topic-settings.md is generated from <see cref="TopicConfigTable"/> and <see cref="TopicRules"/>.</summary>
 public sealed partial class TopicSettingsPageTests
 {
-    private const string Page = "docs/topic-settings.md";
+    private const string Page = "docs/reference/topic-settings.md";
 
     private static readonly Section[] Sections =
     [
         new("Retention", @"^(cleanup|retention|segment)\.", "A partition is stored in segments. Retention deletes whole segments."),
         new("Compaction", @"compaction|cleanable|^delete\.", "These settings apply if `cleanup.policy` includes `compact`."),
         new("Records", @"message\.|^compression\.", "See also [limits](limits.md)."),
-        new("Replication", @"^durability|replicas$|^leader\.", "See [guarantees](guarantees.md) and [data centres](data-centres.md)."),
-        new("Object store", @"^(local|remote)\.", "See [backup](backup.md) and [tiered storage](tiered-storage.md)."),
-        new("Keys", @"^key\.", "See [keys](keys.md) and [erasure](erasure.md)."),
-        new("Schemas", @"^(confluent|chronik\.schema)\.", "See the [schema registry](registry.md)."),
-        new("Schedules", @"^schedule\.", "See [scheduled records](schedules.md)."),
-        new("Dead letters", @"^errors\.", "The other settings for [dead letters](dead-letters.md) belong to the group."),
-        new("Import", @"^chronik\.import\.", "See [coming from Kafka](migration.md)."),
+        new(
+            "Replication", @"^durability|replicas$|^leader\.",
+            "See [guarantees](guarantees.md) and [data centres](../operate/data-centres.md)."),
+        new("Object store", @"^(local|remote)\.", "See [backup](../operate/backup.md) and [tiered storage](../operate/tiered-storage.md)."),
+        new("Keys", @"^key\.", "See [keys](../build/keys.md) and [erasure](../build/erasure.md)."),
+        new("Schemas", @"^(confluent|chronik\.schema)\.", "See the [schema registry](../build/schemas.md)."),
+        new("Schedules", @"^schedule\.", "See [scheduled records](../build/schedules.md)."),
+        new("Dead letters", @"^errors\.", "The other settings for [dead letters](../build/dead-letters.md) belong to the group."),
+        new("Import", @"^chronik\.import\.", "See [coming from Kafka](../migrate/from-kafka.md)."),
     ];
 
     private static IEnumerable<ConfigKey> Served => TopicConfigTable.Keys.Where(key => key.Effect != ConfigEffect.None);
@@ -45,11 +47,11 @@ public sealed partial class TopicSettingsPageTests
         ```
 
         - Commands and the console accept [units](commands.md#positions-times-and-units). Kafka clients send milliseconds and bytes.
-        - Where the column "default" also has a name, that [broker setting](operations.md#change-settings) changes the default.
+        - Where the column "default" also has a name, that [broker setting](../operate/cluster.md#change-settings) changes the default.
         - An unknown name or an invalid value is refused with `INVALID_CONFIG`. Some features
           [exclude each other](#which-settings-go-together).
 
-        A test writes this page from `TopicConfigTable` and `TopicRules` in [the code](../src/Chronik.Metadata/Configs): change the texts
+        A test writes this page from `TopicConfigTable` and `TopicRules` in [the code](../../src/Chronik.Metadata/Configs): change the texts
         there.
 
         {string.Join("\n\n", Sections.Select(one => $"## {one.Title}\n\n{one.Introduction}\n\n{Table(Served.Where(one.Has), "meaning")}"))}
@@ -62,14 +64,15 @@ public sealed partial class TopicSettingsPageTests
 
         ## Which settings go together
 
-        The broker refuses a request that breaks one of these rules, and says why. A cluster's [restore](backup.md) does not check them.
+        The broker refuses a request that breaks one of these rules, and says why. A cluster's [restore](../operate/restore.md)
+        does not check them.
         `chronik topic restore` checks only that the topic suits its new name: as a schedule's target, a dead-letter topic or `_schemas`.
 
         {string.Join("\n\n", CurrentRules().GroupBy(HeadingOf).OrderByDescending(rules => rules.Count()).Select(RuleList))}
 
         """;
 
-    /// <summary>The rules for lower levels are in docs/upgrades.md, because a new cluster never meets them.</summary>
+    /// <summary>The rules for lower levels are in docs/operate/upgrades.md, because a new cluster never meets them.</summary>
     private static IEnumerable<TopicRule> CurrentRules() =>
         TopicRules.All.Where(rule => !rule.Doc.StartsWith("Below level", StringComparison.Ordinal));
 
@@ -115,7 +118,7 @@ public sealed partial class TopicSettingsPageTests
     /// <summary>A check says what it allows when it refuses a value, so the page quotes the refusals of extreme values.</summary>
     private static string Values(ConfigKey key)
     {
-        if (key.Name == ScheduleConfigs.ResumeAt) return "a time, as in [`chronik.deliver.at`](schedules.md#headers-and-settings)";
+        if (key.Name == ScheduleConfigs.ResumeAt) return "a time, as in [`chronik.deliver.at`](../build/schedules.md#headers-and-settings)";
         if (key.Name == TopicConfigs.LeaderDataCenter) return "the data centre of a broker"; // The command checks it, not the key.
         (string kind, string[] extremes) = key.Type switch
         {

@@ -17,7 +17,7 @@ public sealed class AzureLoaderTests
     {
         AssemblyName needed = typeof(AzureStore).Assembly.GetReferencedAssemblies().Single(name => name.Name == AzureLoader.Sdk.Name);
         Assert.Equal(needed.Version, AzureLoader.Sdk.Version);
-        Assert.Contains($"{needed.Name} --version {needed.Version?.ToString(3)}", Repository.Read("docs/azure.md"));
+        Assert.Contains($"{needed.Name} --version {needed.Version?.ToString(3)}", Repository.Read("docs/operate/azure.md"));
     }
 
     [Theory]

@@ -11,7 +11,8 @@ public sealed class CarryOverTests
     private readonly BufferPool _pool = new();
 
     /// <summary>
-    /// The limit in docs/formats.md: the WAL's own limit, one file in use, the spare ones, and the data written during a checkpoint.
+    /// The limit in docs/internals/formats.md: the WAL's own limit, one file in use, the spare ones, and the data written during a
+    /// checkpoint.
     /// </summary>
     private static long Bound(StorageOptions options) =>
         options.WalMaxBytes + ((2 + options.WalSpareFiles) * options.WalFileBytes) + options.CheckpointBytes;

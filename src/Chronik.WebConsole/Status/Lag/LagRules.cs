@@ -2,7 +2,7 @@ using Chronik.Admin;
 
 namespace Chronik.WebConsole;
 
-/// <summary>Decides whether a group needs attention. All thresholds for that are here; docs/console.md repeats them.</summary>
+/// <summary>Decides whether a group needs attention. All thresholds for that are here; docs/reference/console.md repeats them.</summary>
 /// <remarks>
 /// A place is a partition in which a group has lag. It has two durations: <c>StillMs</c> since the group last advanced there or changed its
 /// members, and <c>WatchedMs</c> since this node first saw lag at the current offset. The timestamp of the first unread record is negative
