@@ -22,13 +22,16 @@ internal static class Schedules
     public static async Task RequireAsync(KafkaCluster cluster, string topic)
     {
         await cluster.TopicAsync(topic);
-        if (await Backlogs.AreKnownAsync(cluster) && await HasTargetAsync(cluster, topic)) return;
+        string refusal = $"{topic} has no {ScheduleConfigs.Target}, so no record waits in it.";
+        if (!await Backlogs.AreKnownAsync(cluster))
+            throw new ClientException($"{refusal} Schedules need a Chronik cluster of level {FeatureLevel.RecordAware} or higher.");
+        if (await HasTargetAsync(cluster, topic)) return;
         string[] schedules = [.. (await DeliveryLinks.ReadAllAsync(cluster)).Targets
             .Where(link => link.Value == topic && link.Key.Kind == ConfigResourceKind.Topic).Select(link => link.Key.Name)];
         string advice = schedules.Length > 0
             ? $"Its records wait in {Words.FirstFew(schedules)}."
             : $"`chronik topic create NAME -c {ScheduleConfigs.Target}={topic}` creates a topic that delivers to it.";
-        throw new ClientException($"{topic} has no {ScheduleConfigs.Target}, so no record waits in it. {advice}");
+        throw new ClientException($"{refusal} {advice}");
     }
 
     /// <param name="partition">Null to write a cancellation to every partition, as several may have a record with this id.</param>

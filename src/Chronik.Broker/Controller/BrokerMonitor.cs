@@ -32,7 +32,7 @@ internal sealed class BrokerMonitor(ControllerSetup setup, ILoggingAdapter logge
             bool isNewlyUnreachable = _unreachableSince.TryAdd(broker.Id, now);
             if (isNewlyUnreachable || !broker.IsLive) continue;
             if (setup.Node.Time.GetElapsedTime(_unreachableSince[broker.Id], now) < setup.FenceAfter) continue;
-            logger.Warning("broker {0} has been out of reach for {1}: it gets no new replicas", broker.Id, setup.FenceAfter);
+            logger.Warning("broker {0} has been out of reach for {1}: new replicas avoid it", broker.Id, setup.FenceAfter);
             lost.Add(broker.Id);
         }
 

@@ -51,4 +51,16 @@ public sealed class RequestVersionTests(BrokerFixture broker) : IClassFixture<Br
         await Assert.ThrowsAsync<MissingApiException>(() => refused);
         Assert.Equal([(ApiKey.ApiVersions, 0), (ApiKey.Metadata, 4), (ApiKey.Import, 0), (ApiKey.Metadata, 5)], dialer.Sent);
     }
+
+    [Fact]
+    public async Task A_broker_without_our_features_is_not_offered_a_schedule()
+    {
+        await broker.Broker.CreateTopicAsync("unscheduled");
+        OlderDialer dialer = new(broker.Broker.BootstrapServers, new() { [ApiKey.ApiVersions] = 2 }); // Features come with version 3.
+        using KafkaCluster cluster = new(dialer, Eventually.Timeout, CancellationToken.None);
+
+        ClientException refusal = await Assert.ThrowsAsync<ClientException>(() => Admin.Schedules.RequireAsync(cluster, "unscheduled"));
+
+        Assert.EndsWith("Schedules need a Chronik cluster of level 5 or higher.", refusal.Message, StringComparison.Ordinal);
+    }
 }
