@@ -1,25 +1,13 @@
 using System.Text;
-using Chronik.Gateway.Access;
 using Chronik.Http;
-using Chronik.Registry;
-using Chronik.WebConsole;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Chronik.Server.Tests;
 
 /// <summary>Walks the routes of the HTTP port and of the schema registry.</summary>
 public sealed class RouteInputTests
 {
-    private static readonly AuditLog Audit = new(NullLogger.Instance, TimeProvider.System);
-
-    private static readonly HttpRoute[] All =
-    [
-        .. NodeConsole.Routes(() => null, Audit).SelectMany(family => family.Routes),
-        .. new RegistryRoutes(() => null, () => null, () => "", Audit).Routes,
-        .. new HealthRoutes(() => null, () => Task.FromResult<string?>(null), () => null, "").Routes,
-        .. new MetricsRoutes(_ => Task.CompletedTask).Routes,
-    ];
+    private static readonly HttpRoute[] All = [.. AllRoutes.OfHttpPort, .. AllRoutes.OfRegistry];
 
     private static IEnumerable<HttpRoute> Changes => All.Where(route => route.IsChange);
 

@@ -15,8 +15,9 @@ internal sealed class HealthRoutes(Func<string?> whyNotReady, Func<Task<string?>
 
     public override IEnumerable<HttpRoute> Routes =>
     [
-        new(HttpRoute.AnyMethod, "/health/live", Probes, context => PlainText.WriteAsync(context, StatusCodes.Status200OK, "live")),
-        new(HttpRoute.AnyMethod, "/health/ready", Probes, ReadyAsync) { Input = new() { Flags = ["in-sync"] } },
+        new HttpRoute(HttpRoute.AnyMethod, "/health/live", Probes, LiveAsync).Does("200 while the process answers"),
+        new HttpRoute(HttpRoute.AnyMethod, "/health/ready", Probes, ReadyAsync) { Input = new() { Flags = ["in-sync"] } }
+            .Does("200 while the node serves clients, or 503 with the reason"),
     ];
 
     public override RouteAccess AccessWithoutRoute => Probes;
@@ -24,6 +25,8 @@ internal sealed class HealthRoutes(Func<string?> whyNotReady, Func<Task<string?>
     public override bool Owns(PathString path) => path.StartsWithSegments("/health", StringComparison.Ordinal);
 
     public override Task NotFoundAsync(HttpContext context) => PlainText.WriteAsync(context, StatusCodes.Status404NotFound, notFound);
+
+    private static Task LiveAsync(HttpContext context) => PlainText.WriteAsync(context, StatusCodes.Status200OK, "live");
 
     private async Task ReadyAsync(HttpContext context)
     {

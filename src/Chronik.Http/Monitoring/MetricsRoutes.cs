@@ -7,7 +7,8 @@ internal sealed class MetricsRoutes(RequestDelegate scrape) : RouteFamily
 
     private static readonly RouteAccess Operators = new(HttpAudience.Operators, CrossSiteCheck.None);
 
-    public override IEnumerable<HttpRoute> Routes => [new(HttpRoute.AnyMethod, Path, Operators, scrape)];
+    public override IEnumerable<HttpRoute> Routes =>
+        [new HttpRoute(HttpRoute.AnyMethod, Path, Operators, scrape).Does("The metrics of this node, for Prometheus")];
 
     public override RouteAccess AccessWithoutRoute => Operators;
 

@@ -15,4 +15,9 @@ internal sealed record HttpRoute(string Method, string Pattern, RouteAccess Acce
 
     /// <summary>True if the route may change something. It then honours a dry run, or refuses it.</summary>
     public bool IsChange { get; init; } = Method is not ("GET" or AnyMethod);
+
+    /// <summary>What the route does, for docs/reference/http.md. The registry's routes have none, because they are Confluent's.</summary>
+    public string? Summary { get; private init; }
+
+    public HttpRoute Does(string summary) => this with { Summary = summary };
 }

@@ -26,7 +26,8 @@ internal static class ApiV1
 
     private static ApiRoute[] OfCluster() =>
     [
-        new(OperatorsAndClients, "GET", "openapi.json", "This document", call => ApiCall.WriteAsync(call.Context, OpenApi.Document)),
+        new(OperatorsAndClients, "GET", "openapi.json", "The OpenAPI document",
+            call => ApiCall.WriteAsync(call.Context, OpenApi.Document)),
         Get(OperatorsAndClients, "session", "The caller, and its permissions on the cluster",
             ApiJson.Default.SessionAnswer, ClusterApi.SessionAsync),
         Get(Operators, "cluster", "The nodes, counts of partitions with problems, and the work of the last 15 minutes",

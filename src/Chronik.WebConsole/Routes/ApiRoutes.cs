@@ -13,7 +13,7 @@ internal sealed class ApiRoutes(Func<ConsoleApi?> api, HttpCommandLog commands) 
         new HttpRoute(route.Method, ApiV1.Prefix + route.Path, new RouteAccess(route.Audience), context => ServeAsync(route, context))
         {
             Input = InputOf(route),
-        });
+        }.Does(route.Summary));
 
     public override RouteAccess AccessWithoutRoute => new(HttpAudience.Anybody, CrossSiteCheck.None);
 

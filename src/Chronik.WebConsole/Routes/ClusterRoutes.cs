@@ -26,6 +26,7 @@ namespace Chronik.WebConsole;
 internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog commands) : RouteFamily
 {
     private const string Prefix = "/cluster";
+    private const string UseAgain = "Use the broker again";
 
     private static readonly RouteAccess Operators = new(HttpAudience.Operators, CrossSiteCheck.Commands);
     private static readonly RouteInput AllTopics = new() { Refused = ["topic", "partition"] };
@@ -35,29 +36,36 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
 
     public override IEnumerable<HttpRoute> Routes =>
     [
-        new("GET", "/cluster/status", Operators, StatusAsync) { Input = new() { Parameters = ["topic"] } },
-        new("GET", "/cluster/nodes/{node}/can-stop", Operators, context => WithBrokerAsync(context, CanStopAsync)),
-        BrokerChange("POST", "/cluster/nodes/{node}/demote", DemoteAsync, OnlyDryRun),
-        BrokerChange("DELETE", "/cluster/nodes/{node}/demote", DemoteAsync, OnlyDryRun),
-        BrokerChange("POST", "/cluster/nodes/{node}/drain", DrainAsync, AllTopics),
-        BrokerChange("POST", "/cluster/nodes/{node}/remove", RemoveAsync, AllTopics),
-        BrokerChange("POST", "/cluster/nodes/{node}/standby", MakeStandbyAsync, AllTopics),
-        BrokerChange("DELETE", "/cluster/nodes/{node}/drain", UseAgainAsync, AllTopics),
-        BrokerChange("DELETE", "/cluster/nodes/{node}/remove", UseAgainAsync, AllTopics),
-        BrokerChange("DELETE", "/cluster/nodes/{node}/standby", UseAgainAsync, AllTopics),
-        WithDryRun("/cluster/balance", BalanceAsync, WholeCluster),
-        WithDryRun("/cluster/replicas", ChangeFactorAsync, OnlyCount),
-        WithDryRun("/cluster/topics/{topic}/replicas", ChangeFactorAsync, OnlyCount),
-        new("DELETE", "/cluster/moves", Operators, CancelMovesAsync) { Input = WholeCluster },
-        WithDryRun("/cluster/level", RaiseLevelAsync, WholeCluster with { Parameters = ["level"] }),
-        WithDryRun("/cluster/restore", RestoreAsync, AllTopics with { Flags = ["force", "latest", "exact"] }),
+        Route("GET", "/cluster/status", StatusAsync, new() { Parameters = ["topic"] })
+            .Does("Nodes, unhealthy partitions, topics at risk, moves and the metadata's voters. `topic` limits the partitions"),
+        Route("GET", "/cluster/nodes/{node}/can-stop", context => WithBrokerAsync(context, CanStopAsync))
+            .Does("200 if the broker may stop, or 409 with the reasons"),
+        BrokerChange("POST", "/cluster/nodes/{node}/demote", DemoteAsync, OnlyDryRun).Does("Let other brokers lead, and move no data"),
+        BrokerChange("DELETE", "/cluster/nodes/{node}/demote", DemoteAsync, OnlyDryRun).Does("Let the broker lead again"),
+        BrokerChange("POST", "/cluster/nodes/{node}/drain", DrainAsync, AllTopics).Does("Move all replicas off the broker"),
+        BrokerChange("POST", "/cluster/nodes/{node}/remove", RemoveAsync, AllTopics).Does("Drain the broker, and remove it"),
+        BrokerChange("POST", "/cluster/nodes/{node}/standby", MakeStandbyAsync, AllTopics).Does("Make the broker a standby"),
+        BrokerChange("DELETE", "/cluster/nodes/{node}/drain", UseAgainAsync, AllTopics).Does(UseAgain),
+        BrokerChange("DELETE", "/cluster/nodes/{node}/remove", UseAgainAsync, AllTopics).Does(UseAgain),
+        BrokerChange("DELETE", "/cluster/nodes/{node}/standby", UseAgainAsync, AllTopics).Does(UseAgain),
+        WithDryRun("/cluster/balance", BalanceAsync, WholeCluster).Does("Spread replicas and leaders evenly"),
+        WithDryRun("/cluster/replicas", ChangeFactorAsync, OnlyCount).Does("Change the replication factor of all topics"),
+        WithDryRun("/cluster/topics/{topic}/replicas", ChangeFactorAsync, OnlyCount).Does("Change the replication factor of a topic"),
+        Route("DELETE", "/cluster/moves", CancelMovesAsync, WholeCluster).Does("Cancel all moves, and pause the balancer"),
+        WithDryRun("/cluster/level", RaiseLevelAsync, WholeCluster with { Parameters = ["level"] }).Does("Raise the level, for good"),
+        WithDryRun("/cluster/restore", RestoreAsync, AllTopics with { Flags = ["force", "latest", "exact"] })
+            .Does("Restore a lost cluster into this one. `latest` and `exact` exclude each other"),
         // A trial has its own route. An older node would ignore a parameter, run a real restore, and become the store's owner.
-        WithDryRun("/cluster/restore/trial", RestoreTrialAsync, AllTopics with { Parameters = ["from"], Flags = ["latest", "exact"] }),
-        new("POST", "/cluster/backup", Operators, BackUpAsync),
-        new("POST", "/cluster/backup/verify", Operators, VerifyAsync) { Input = new() { Flags = ["quick"] } },
-        new("GET", "/cluster/backup/topics", Operators, ListBackedUpTopicsAsync),
-        new("GET", "/cluster/backup/topics/{topic}", Operators, ListBackedUpTopicsAsync),
-        WithDryRun("/cluster/backup/topics/{topic}/restore", RestoreTopicAsync, TopicRestoreQuery.Input),
+        WithDryRun("/cluster/restore/trial", RestoreTrialAsync, AllTopics with { Parameters = ["from"], Flags = ["latest", "exact"] })
+            .Does("Restore from the store of another cluster, and only read that store"),
+        Route("POST", "/cluster/backup", BackUpAsync)
+            .Does("Copy now. Answers with a line of JSON each second. The last has `ended`, and `fault` is null if the backup is complete"),
+        Route("POST", "/cluster/backup/verify", VerifyAsync, new() { Flags = ["quick"] })
+            .Does("Check the store. Answers with a line of JSON each second. The last has `faultCount`"),
+        Route("GET", "/cluster/backup/topics", ListBackedUpTopicsAsync).Does("The topics that the store can bring back"),
+        Route("GET", "/cluster/backup/topics/{topic}", ListBackedUpTopicsAsync).Does("Those with this name"),
+        WithDryRun("/cluster/backup/topics/{topic}/restore", RestoreTopicAsync, TopicRestoreQuery.Input)
+            .Does("Restore a topic under the name in `as`. `until` is in milliseconds since 1970"),
     ];
 
     public override RouteAccess AccessWithoutRoute => Operators;
@@ -116,11 +124,11 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
             : FailAsync(context, StatusCodes.Status400BadRequest, $"{text} is not the id of a broker");
     }
 
+    private static HttpRoute Route(string method, string pattern, RequestDelegate serve, RouteInput? input = null) =>
+        new(method, pattern, Operators, serve) { Input = input ?? RouteInput.None };
+
     private static HttpRoute BrokerChange(string method, string pattern, Func<HttpContext, NodeId, Task> command, RouteInput input) =>
-        new(method, pattern, Operators, context => WithBrokerAsync(context, command))
-        {
-            Input = method == "POST" ? NoCancel(input) : input,
-        };
+        Route(method, pattern, context => WithBrokerAsync(context, command), method == "POST" ? NoCancel(input) : input);
 
     /// <summary>The commands' --cancel is the method DELETE. A POST that ignored it would do the opposite.</summary>
     private static RouteInput NoCancel(RouteInput input) => input with { Refused = [.. input.Refused, "cancel"] };

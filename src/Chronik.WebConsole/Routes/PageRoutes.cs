@@ -21,14 +21,12 @@ internal sealed class PageRoutes(Func<ClusterView?> cluster) : RouteFamily
     // AfterChecksAsync refuses all methods but GET, also for paths without a route.
     public override IEnumerable<HttpRoute> Routes =>
     [
-        new(HttpRoute.AnyMethod, "/", Users, FirstView.SendAsync),
-        new(HttpRoute.AnyMethod, Prefix + "{**file}", Users, SendFileAsync) { Condition = path => Path.HasExtension(path.Value) },
-        new(HttpRoute.AnyMethod, Prefix + "cluster", Operators, context => WhenStartedAsync(context, SendClusterAsync)),
-        new(HttpRoute.AnyMethod, Prefix + "partitions", Operators, context => WhenStartedAsync(context, SendPartitionsAsync))
-        {
-            Input = ListInput with { Parameters = [.. ListInput.Parameters, "only", "internal"] },
-        },
-        new(HttpRoute.AnyMethod, Prefix + "groups", Operators, context => WhenStartedAsync(context, SendGroupsAsync)) { Input = ListInput },
+        new HttpRoute(HttpRoute.AnyMethod, "/", Users, FirstView.SendAsync).Does("The console"),
+        new HttpRoute(HttpRoute.AnyMethod, Prefix + "{**file}", Users, SendFileAsync) { Condition = path => Path.HasExtension(path.Value) }
+            .Does("A file of the console"),
+        Older("cluster", SendClusterAsync, RouteInput.None),
+        Older("partitions", SendPartitionsAsync, ListInput with { Parameters = [.. ListInput.Parameters, "only", "internal"] }),
+        Older("groups", SendGroupsAsync, ListInput),
     ];
 
     public override RouteAccess AccessWithoutRoute => Operators;
@@ -110,6 +108,10 @@ internal sealed class PageRoutes(Func<ClusterView?> cluster) : RouteFamily
         context.Response.ContentType = "application/json; charset=utf-8";
         await JsonSerializer.SerializeAsync(context.Response.Body, found, type, context.RequestAborted).ConfigureAwait(false);
     }
+
+    private HttpRoute Older(string name, Func<ClusterView, HttpContext, Task> send, RouteInput input) =>
+        new HttpRoute(HttpRoute.AnyMethod, Prefix + name, Operators, context => WhenStartedAsync(context, send)) { Input = input }
+            .Does($"For older scripts. New ones use `{ApiV1.Prefix}{name}`");
 
     private Task WhenStartedAsync(HttpContext context, Func<ClusterView, HttpContext, Task> send) =>
         cluster() is { } view ? send(view, context) : SendStatusAsync(context, StatusCodes.Status503ServiceUnavailable);

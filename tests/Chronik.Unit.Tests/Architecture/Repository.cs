@@ -46,7 +46,7 @@ internal static class Repository
         if (Environment.GetEnvironmentVariable("CHRONIK_UPDATE_DOCS") == "1") File.WriteAllText(Path.Combine(Root, page), text);
         Assert.True(
             Exists(page) && Read(page) == text,
-            $"{page} is stale: CHRONIK_UPDATE_DOCS=1 dotnet test tests/Chronik.Unit.Tests writes it again");
+            $"{page} is stale: with CHRONIK_UPDATE_DOCS=1, this test writes it again");
     }
 
     /// <summary>The projects and packages that a project references, including our own analyzers.</summary>
