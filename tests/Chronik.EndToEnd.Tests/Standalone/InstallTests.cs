@@ -84,7 +84,7 @@ public sealed class InstallTests(Installation user)
         output = await RunAsync("Chronik.Testing", code);
         Assert.Contains("Produce v9 from test: ok", output, StringComparison.Ordinal);
 
-        string test = Page("testing.md").Split("## When a test fails")[1];
+        string test = Page("testing.md").Split("## xUnit fixtures, and logs")[1];
         foreach (string xunit in (string[])["xunit", "xunit.v3"])
         {
             string package = xunit == "xunit" ? "Chronik.Testing.Xunit" : "Chronik.Testing.XunitV3";
