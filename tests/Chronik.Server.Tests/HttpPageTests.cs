@@ -48,7 +48,8 @@ public sealed class HttpPageTests
             {{{Table(below["cluster"])}}}
 
             Until a starting node has reached the controller, its status has `"isStarting": true`, and may list too few brokers and
-            partitions. An [unfit node](../troubleshooting.md#a-node-is-unfit) has the field `unfit`, with its `reason`, and the numbers of
+            partitions. Scripts should wait until it is false.
+            An [unfit node](../troubleshooting.md#a-node-is-unfit) has the field `unfit`, with its `reason`, and the numbers of
             partitions that have `moved`, are `leaving` or are `staying`.
 
             ## The console's API
