@@ -1,10 +1,9 @@
 using Chronik.Cli.Tests;
-using Chronik.Hosting.Tests;
 
-namespace Chronik.Schedules.Tests;
+namespace Chronik.Hosting.Tests;
 
 [Collection(SecuredBroker.Name)]
-public sealed class DeadLetterPageTests(SecuredFixture broker)
+public sealed class PageCommandTests(SecuredFixture broker)
 {
     [Fact]
     public async Task Each_command_of_the_example_prints_its_comment()
