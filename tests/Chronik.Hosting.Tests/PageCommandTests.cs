@@ -2,14 +2,23 @@ using Chronik.Cli.Tests;
 
 namespace Chronik.Hosting.Tests;
 
+/// <summary>Runs the commands that pages show. Each must succeed, and print its comment.</summary>
 [Collection(SecuredBroker.Name)]
 public sealed class PageCommandTests(SecuredFixture broker)
 {
     [Fact]
-    public async Task Each_command_of_the_example_prints_its_comment()
+    public async Task A_rejected_record_becomes_a_dead_letter_and_is_resent()
     {
-        string section = DocumentCode.Section("docs/build/dead-letters.md", "Set them up for other clients");
-        foreach (string line in Assert.Single(DocumentCode.Blocks(section, "sh")).Trim().Split('\n'))
+        await FollowAsync("docs/build/dead-letters.md", "Set them up for other clients");
+        Assert.EndsWith("\thandled\tOffset rejected by client.\n", await broker.OutputAsync("dead-letter list dlq.parcels --handled"));
+    }
+
+    [Fact]
+    public Task The_command_consume_takes_a_job_from_a_queue() => FollowAsync("docs/build/queues.md", "Queues with other clients");
+
+    private async Task FollowAsync(string page, string heading)
+    {
+        foreach (string line in Assert.Single(DocumentCode.Blocks(DocumentCode.Section(page, heading), "sh")).Trim().Split('\n'))
         {
             string[] parts = line.Split(["chronik ", "#"], StringSplitOptions.TrimEntries);
             (string input, string command) = (parts[0].Split(' ') is ["echo", string word, "|"] ? word : "", parts[1]);
@@ -17,7 +26,5 @@ public sealed class PageCommandTests(SecuredFixture broker)
                 await Eventually.TrueAsync(async () => await broker.OutputAsync(command) != "");
             Assert.Contains(parts.ElementAtOrDefault(2) ?? "", await broker.OutputAsync(command, input).WaitAsync(Eventually.Timeout));
         }
-
-        Assert.EndsWith("\thandled\tOffset rejected by client.\n", await broker.OutputAsync("dead-letter list dlq.parcels --handled"));
     }
 }
