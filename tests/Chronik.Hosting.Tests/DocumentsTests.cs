@@ -17,12 +17,11 @@ public sealed partial class DocumentsTests
         """;
 
     public static TheoryData<string> Pages =>
-    [
-        .. Directory.EnumerateFiles(DocumentCode.Repository, "*.md", SearchOption.AllDirectories)
-            .Select(file => Path.GetRelativePath(DocumentCode.Repository, file).WithSlashes())
-            .Where(page => !page.Split('/').Any(folder => folder is "bin" or "obj" or "node_modules"))
-            .Where(page => DocumentCode.Blocks(DocumentCode.Read(page), "csharp").Length > 0),
-    ];
+        [.. AllPages.Where(page => DocumentCode.Blocks(DocumentCode.Read(page), "csharp").Length > 0)];
+
+    private static IEnumerable<string> AllPages => Directory.EnumerateFiles(DocumentCode.Repository, "*.md", SearchOption.AllDirectories)
+        .Select(file => Path.GetRelativePath(DocumentCode.Repository, file).WithSlashes())
+        .Where(page => !page.Split('/').Any(folder => folder is "bin" or "obj" or "node_modules"));
 
     [Theory]
     [MemberData(nameof(Pages))]
@@ -31,6 +30,14 @@ public sealed partial class DocumentsTests
         string service = DocumentCode.Read("samples/Orders/OrderService.cs");
         foreach (string code in DocumentCode.Blocks(DocumentCode.Read(page), "csharp")) DocumentCode.Compile(code, AppHost, service);
     }
+
+    [Fact]
+    public void No_code_escapes_the_compiler() => Assert.All(AllPages, page =>
+    {
+        string text = DocumentCode.Read(page);
+        bool areAllFound = AnyCSharpBlock().Count(text) == DocumentCode.Blocks(text, "csharp").Length;
+        Assert.True(areAllFound, $"{page}: begin each block of C# with ```csharp, alone and at the left margin.");
+    });
 
     [Fact]
     public async Task The_list_of_APIs_names_those_that_a_broker_advertises()
@@ -54,6 +61,9 @@ public sealed partial class DocumentsTests
         IEnumerable<string> listed = Name().Matches(table).Select(name => name.Value);
         Assert.Equal(served.Select(key => $"`{key}`").Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
     }
+
+    [GeneratedRegex(@"(```|~~~) *(csharp|cs|c#|c-sharp)(?!\w)", RegexOptions.IgnoreCase)]
+    private static partial Regex AnyCSharpBlock();
 
     [GeneratedRegex(@"`\w+`")]
     private static partial Regex Name();
