@@ -65,12 +65,12 @@ internal sealed class ChronikProcess : IDisposable
     public Task SignalAsync(string signal) => Shell.RunAsync("/bin/kill", $"-{signal}", $"{Id}");
 
     /// <summary>Sends SIGKILL unless the process has ended, and waits until its log is complete.</summary>
-    public void Kill()
+    public void Kill(bool withChildren = false)
     {
         if (!HasExited)
         {
             IsKilled = true;
-            _process.Kill();
+            _process.Kill(withChildren);
         }
 
         _process.WaitForExit();

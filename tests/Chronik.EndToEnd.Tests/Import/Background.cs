@@ -3,14 +3,19 @@ using System.Diagnostics;
 
 namespace Chronik.EndToEnd.Tests.Import;
 
-/// <summary>A program that runs beside the test. Disposing of it sends SIGKILL.</summary>
+/// <summary>A program that runs beside the test, with an input that stays open. Disposing of it kills it and its children.</summary>
 internal sealed class Background : IDisposable
 {
     private readonly ConcurrentQueue<string> _lines = new();
     private readonly ChronikProcess _process;
 
     public Background(string file, params string[] arguments) => _process = new ChronikProcess(
-        new ProcessStartInfo(file, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }, _lines.Enqueue);
+        new ProcessStartInfo(file, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true },
+        _lines.Enqueue);
+
+    public int Id => _process.Id;
+
+    public bool HasExited => _process.HasExited;
 
     /// <summary>The lines of both its streams.</summary>
     public IEnumerable<string> Lines => _lines;
@@ -33,7 +38,7 @@ internal sealed class Background : IDisposable
 
     public void Dispose()
     {
-        Kill();
+        _process.Kill(withChildren: true);
         _process.Dispose();
     }
 }

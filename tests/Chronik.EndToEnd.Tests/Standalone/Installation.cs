@@ -7,15 +7,24 @@ public sealed class Installation : ICollectionFixture<Installation>, IDisposable
     // The script compiles the whole broker. That takes minutes.
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(20);
 
-    // The packages that this build has restored.
-    private static readonly string Restored = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
-        ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
-
     private Task? _installed;
+
+    /// <summary>The packages that this build has restored.</summary>
+    public static string Restored { get; } = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
+        ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
 
     public string Home { get; } = Directory.CreateTempSubdirectory("chronik-install-").FullName;
 
     public string Packages => Directory.CreateDirectory(Path.Combine(Home, "packages")).FullName;
+
+    /// <summary>Arguments of env, with which the SDK keeps its settings, tools and packages in <see cref="Home"/>.</summary>
+    public string[] Variables =>
+    [
+        $"HOME={Home}", $"DOTNET_CLI_HOME={Home}", $"NUGET_PACKAGES={Home}/nuget", $"NUGET_FALLBACK_PACKAGES={Restored}",
+        "MSBUILDDISABLENODEREUSE=1", "DOTNET_NOLOGO=1", "DOTNET_GENERATE_ASPNET_CERTIFICATE=false", "DOTNET_CLI_TELEMETRY_OPTOUT=1",
+        $"PATH={Home}/.dotnet/tools:{Environment.GetEnvironmentVariable("PATH")}",
+        "DOTNET_ADD_GLOBAL_TOOLS_TO_PATH=false", "DOTNET_TieredPGO=0", // The latter saves CPU time in short commands.
+    ];
 
     public static string VersionIn(string packages) =>
         Path.GetFileNameWithoutExtension(Assert.Single(Directory.GetFiles(packages, "Chronik.Akka.*.nupkg")))["Chronik.Akka.".Length..];
@@ -49,11 +58,8 @@ public sealed class Installation : ICollectionFixture<Installation>, IDisposable
         string? orchestrator = Directory.GetDirectories(Path.Combine(Restored, "aspire.hosting.orchestration.linux-x64")).Max();
         string[] variables =
         [
-            $"HOME={Home}", $"DOTNET_CLI_HOME={Home}", $"NUGET_PACKAGES={Home}/nuget", $"NUGET_FALLBACK_PACKAGES={Restored}",
-            $"RestoreSources={Packages}", "MSBUILDDISABLENODEREUSE=1", "DOTNET_NOLOGO=1", "DOTNET_GENERATE_ASPNET_CERTIFICATE=false",
-            $"PATH={Home}/.dotnet/tools:{Environment.GetEnvironmentVariable("PATH")}",
+            .. Variables, $"RestoreSources={Packages}",
             $"DcpPublisher__CliPath={orchestrator}/tools/dcp", "DcpPublisher__DashboardPath=none",
-            "DOTNET_ADD_GLOBAL_TOOLS_TO_PATH=false", "DOTNET_TieredPGO=0", // The latter saves CPU time in short commands.
         ];
         return Shell.RunAsync("env", ["-C", Home, .. variables, .. command], limit: CommandTimeout);
     }
