@@ -50,3 +50,7 @@ if command -v npm >/dev/null; then
     export PATH="$PATH:$work/azurite/node_modules/.bin"
   fi
 fi
+# The start pages make projects from these templates, without a network. So their packages must be in NuGet's cache.
+for template in worker xunit; do
+  dotnet new "$template" -o "$work/templates/$template-app" >"$work/templates.log" 2>&1 || tail -3 "$work/templates.log"
+done

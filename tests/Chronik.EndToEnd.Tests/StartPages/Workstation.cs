@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Chronik.EndToEnd.Tests.Import;
 using Chronik.EndToEnd.Tests.Standalone;
 
@@ -8,10 +7,8 @@ namespace Chronik.EndToEnd.Tests.StartPages;
 /// The machine of a new user: an empty home folder, a copy of this checkout, and namespaces. Its network has only loopback, so the ports of
 /// the pages are free and lead to no other broker. Its processes end with their namespace, also those that `chronik local up` leaves.
 /// </summary>
-public sealed partial class Workstation : IDisposable
+public sealed class Workstation : IDisposable
 {
-    private const string NuGetOrg = "https://api.nuget.org/v3/index.json";
-
     private readonly Installation _user = new();
     private readonly string _compiler = $"chronik-compiler-{Guid.NewGuid():N}";
     private Background? _namespaces;
@@ -42,24 +39,18 @@ public sealed partial class Workstation : IDisposable
     public string[] Command(string folder, string line)
     {
         string spaces = $"/proc/{_namespaces!.Id}/ns";
-
-        // Only a template needs packages that our build has not restored, in versions that the SDK chooses. It talks to no broker.
-        bool isOnline = NewProject().IsMatch(line);
         return
         [
-            "nsenter", $"--pid={spaces}/pid_for_children", $"--mount={spaces}/mnt", .. When(!isOnline, $"--net={spaces}/net"),
+            "nsenter", $"--pid={spaces}/pid_for_children", $"--mount={spaces}/mnt", $"--net={spaces}/net",
             // A compiler gets a third of what a broker in real time gets. With less, a busy machine would make this test fail.
-            .. When(line.StartsWith("dotnet ", StringComparison.Ordinal), "nice", "-n", "5"),
+            "nice", "-n", line.StartsWith("dotnet ", StringComparison.Ordinal) ? "5" : "0",
             "env", "-C", folder, "-u", "XDG_CACHE_HOME", "-u", "XDG_CONFIG_HOME", "-u", "XDG_DATA_HOME", .. _user.Variables,
-            .. When(isOnline, $"RestoreAdditionalProjectSources={NuGetOrg}"),
             $"CHRONIK_PROFILES={folder}.profiles", // A page that fails halfway must not choose the cluster of the next.
             $"TMPDIR={Directory.CreateDirectory(Path.Combine(_user.Home, "tmp")).FullName}",
             $"SharedCompilationId={_compiler}", // The machine's compiler server would not give way.
             "RunAnalyzers=false", // They have seen this code already.
             "bash", "-e", "-o", "pipefail", "-c", line,
         ];
-
-        static string[] When(bool condition, params string[] words) => condition ? words : [];
     }
 
     public void Dispose()
@@ -79,7 +70,10 @@ public sealed partial class Workstation : IDisposable
         }
     }
 
-    /// <summary>The restored packages stand in for nuget.org. Ours are left out: they must come from where install.md puts them.</summary>
+    /// <summary>
+    /// The restored packages stand in for NuGet's feed; .ci/tools.sh adds those of the SDK's templates. Ours are left out: they must come
+    /// from where install.md puts them.
+    /// </summary>
     private void ConfigureNuGet()
     {
         string feed = Directory.CreateDirectory(Path.Combine(_user.Home, "feed")).FullName;
@@ -96,7 +90,4 @@ public sealed partial class Workstation : IDisposable
             </configuration>
             """);
     }
-
-    [GeneratedRegex(@"^dotnet new [\w ./-]+$")]
-    private static partial Regex NewProject();
 }
