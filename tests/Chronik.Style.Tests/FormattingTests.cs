@@ -18,7 +18,7 @@ public sealed class FormattingTests
 
     [Fact]
     [Trait("Tier", "2")]
-    public void All_files_are_formatted() => AssertFormatted(["src/", "tests/", "bench/", "samples/"]);
+    public void All_files_are_formatted() => AssertFormatted(["src/", "tests/", "bench/", "samples/", ".site/"]);
 
     private static void AssertFormatted(string[] paths)
     {

@@ -6,7 +6,7 @@ public sealed partial class TidinessTests
 {
     private const int LineLengthMax = 140;
 
-    private static readonly string[] Code = ["src", "tests", "bench", "samples"];
+    private static readonly string[] Code = ["src", "tests", "bench", "samples", ".site"];
 
     [Fact]
     public void Every_project_is_in_the_solution()
@@ -14,6 +14,7 @@ public sealed partial class TidinessTests
         string solution = Repository.Read("Chronik.Akka.sln").Replace('\\', '/');
         IEnumerable<string> missing = Code.SelectMany(f => Repository.Files(f, ".csproj"))
             .Where(p => Path.GetFileName(p) is not ("Chronik.Benchmarks.csproj" or "WebShop.csproj")) // Their packages are large.
+            .Where(p => Path.GetFileName(p) != "Site.csproj") // The README's commands need no site.
             .Where(p => !p.StartsWith("tests/programs/", StringComparison.Ordinal)) // These are built from our packages.
             .Where(p => !solution.Contains($"\"{p}\"", StringComparison.Ordinal));
         Repository.Empty(missing, "Add these projects with `dotnet sln Chronik.Akka.sln add`:");
