@@ -3,8 +3,8 @@ using Chronik.Cli.Tests;
 namespace Chronik.Hosting.Tests;
 
 /// <summary>Runs the commands that pages show. Each must succeed, and print its comment.</summary>
-[Collection(SecuredBroker.Name)]
-public sealed class PageCommandTests(SecuredFixture broker)
+/// <remarks>The broker is not shared, because a page may name its topics as another test does.</remarks>
+public sealed class PageCommandTests(SecuredFixture broker) : IClassFixture<SecuredFixture>
 {
     [Fact]
     public async Task A_rejected_record_becomes_a_dead_letter_and_is_resent()
