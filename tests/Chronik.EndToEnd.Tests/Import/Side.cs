@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Chronik.EndToEnd.Tests.Clusters.Processes;
@@ -83,6 +84,13 @@ internal sealed class Side
             PermissionType = (sbyte)AclPermissionType.Any,
         };
         foreach (int node in Ids) await Eventually.GetAsync(() => ClientOf(node).AskAnyAsync(request, 2), all => all.Resources.Count > 0);
+    }
+
+    /// <summary>The offset after a partition's last record.</summary>
+    public async Task<long> EndAsync(string topic, int partition)
+    {
+        string answer = await Shell.RunAsync("kcat", "-b", PlainBrokers, "-Q", "-t", $"{topic}:{partition}:-1");
+        return long.Parse(answer.Split(' ')[^1], CultureInfo.InvariantCulture);
     }
 
     /// <summary>The committed records, sorted by partition and offset.</summary>

@@ -29,6 +29,8 @@ public sealed class StreamsMigrationTests(ITestOutputHelper output) : MigrationT
         await Importer.PrintsAsync("caught up");
         await CountsAreExactAsync(AtChronik);
 
+        // Only a copy that has begun reports a skip. Streams may have purged all records before the importer came.
+        await Eventually.GetAsync(() => AtChronik.EndAsync(Repartition, 0), end => end > 0);
         Importer.Kill();
         await WriteAsync(AtKafka);
         await CountsAreExactAsync(AtKafka);
