@@ -22,10 +22,7 @@ namespace Chronik.Broker;
 ///   node ------- StartChild ----------> chronik -- creates the child
 ///   replicas --- LeadershipChanged ---> chronik -- counts them towards readiness
 ///   partitions - ReplicaEnded --------> chronik -- likewise
-///   mailboxes of stopped replicas - SuppressedDeadLetter(AppendRequest) --> chronik -- refuses the append
-///                                         SuppressedDeadLetter(ConfirmRead) ----> chronik -- refuses the read
-///                                         SuppressedDeadLetter(ShareRequest) ---> chronik -- refuses the request
-///                                         SuppressedDeadLetter(PeerMessage) ----> chronik -- releases its payloads
+///   mailboxes of stopped replicas - SuppressedDeadLetter(IRefusable) --> chronik -- refuses the message
 /// </code>
 /// The children can rebuild their state from disk. So a child that fails is restarted, unless it failed to start. Without /partitions the
 /// node reports a failure.
@@ -82,17 +79,7 @@ internal sealed class NodeActor : ReceiveActor
             setup.Controller.Failed(new InvalidOperationException(
                 "the list of this node's replicas cannot be read or written; the log says why"));
         });
-        Receive<SuppressedDeadLetter>(letter =>
-        {
-            (letter.Message as AppendRequest)?.Refuse(KafkaError.NotLeaderOrFollower, "the replica stopped before it took the batch");
-            (letter.Message as ConfirmRead)?.Reader.Confirmed(false);
-            (letter.Message as ShareRequest)?.Input.Refuse(KafkaError.NotLeaderOrFollower);
-            (letter.Message as FindIds)?.Refuse();
-            (letter.Message as PeerMessage)?.Release();
-            (letter.Message as PeerSnapshot)?.Release();
-            (letter.Message as RestoreBatches)?.Batches.Release();
-            (letter.Message as SnapshotEvent)?.Event.Release();
-        });
+        Receive<SuppressedDeadLetter>(letter => (letter.Message as IRefusable)?.Refuse());
     }
 
     protected override void PostStop()

@@ -1,4 +1,5 @@
 using Akka.Event;
+using Chronik.Broker.Transport;
 using Chronik.Model;
 using Chronik.Replication;
 
@@ -7,11 +8,11 @@ namespace Chronik.Broker.Partitions;
 /// <summary>
 /// One batch in format v2 for <see cref="Partition.Append"/>.
 /// </summary>
-/// <remarks>
-/// If the replica has stopped, IDeadLetterSuppression makes Akka publish the request as a SuppressedDeadLetter. NodeActor (/user/chronik)
-/// subscribes to those and refuses the batch, so that the sink still gets an answer.
-/// </remarks>
+/// <remarks>The sink gets an answer even if the replica has stopped.</remarks>
 /// <param name="slot">Passed back to the sink, so that one sink can serve a request of many partitions.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AppendRequest(BufferSlice batch, RequiredAcks acks, IAppendSink? sink, int slot)
-    : BatchAppend(batch, acks, sink, slot), IDeadLetterSuppression;
+    : BatchAppend(batch, acks, sink, slot), IDeadLetterSuppression, IRefusable
+{
+    void IRefusable.Refuse() => Refuse(KafkaError.NotLeaderOrFollower, "the replica stopped before it took the batch");
+}

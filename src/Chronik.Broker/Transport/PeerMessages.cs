@@ -1,13 +1,14 @@
-using Akka.Event;
 using Chronik.Model;
 using Chronik.Raft;
 
 namespace Chronik.Broker.Transport;
 
 /// <summary>To a replica: a message of another member. The replica must release the payloads of its entries.</summary>
-internal sealed record PeerMessage(RaftMessage Message) : IDeadLetterSuppression
+internal sealed record PeerMessage(RaftMessage Message) : IRefusable
 {
     public void Release() => new Outgoing(default, Message, null).Release();
+
+    void IRefusable.Refuse() => Release();
 }
 
 /// <summary>To a replica: the node of another member is lost or stalled, or is back.</summary>

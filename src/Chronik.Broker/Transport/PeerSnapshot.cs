@@ -1,11 +1,10 @@
-using Akka.Event;
 using Chronik.Model;
 using Chronik.Replication;
 
 namespace Chronik.Broker.Transport;
 
 /// <summary>One message (a step) of sending a snapshot, between nodes and on its way to the replica.</summary>
-internal sealed record PeerSnapshot(SnapshotMessage Message) : IPeerRecord, IDeadLetterSuppression
+internal sealed record PeerSnapshot(SnapshotMessage Message) : IPeerRecord, IRefusable
 {
     // The fields in the order of Write, without the payload. Level 2 (Operable) adds LogEnd, Checksum and RawBytes.
     private const int OldFixedBytes = FrameFormat.GroupBytes + 1 + (6 * sizeof(long)) + sizeof(int);
@@ -76,6 +75,8 @@ internal sealed record PeerSnapshot(SnapshotMessage Message) : IPeerRecord, IDea
     }
 
     public void Release() => Message.Release();
+
+    void IRefusable.Refuse() => Release();
 
     private static bool IsValid(SnapshotMessage message)
     {

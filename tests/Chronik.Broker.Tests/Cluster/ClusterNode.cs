@@ -154,13 +154,7 @@ internal sealed class ClusterNode : IAsyncDisposable
 
     private sealed class Releaser : ReceiveActor
     {
-        public Releaser() => Receive<SuppressedDeadLetter>(letter =>
-        {
-            (letter.Message as AppendRequest)?.Refuse(KafkaError.NotLeaderOrFollower);
-            (letter.Message as PeerMessage)?.Release();
-            (letter.Message as PeerSnapshot)?.Release();
-            (letter.Message as SnapshotEvent)?.Event.Release();
-        });
+        public Releaser() => Receive<SuppressedDeadLetter>(letter => (letter.Message as IRefusable)?.Refuse());
     }
 }
 

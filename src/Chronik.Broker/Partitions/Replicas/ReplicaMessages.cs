@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Event;
+using Chronik.Broker.Transport;
 using Chronik.Model;
 using Chronik.Replication;
 using Chronik.Storage;
@@ -32,8 +33,11 @@ internal sealed record Configure(TopicConfig Config);
 
 internal sealed record DeleteRecords(KafkaOffset Before);
 
-/// <summary>To a replica: an input about a share group. When the replica has ended, /user/chronik refuses it.</summary>
-internal sealed record ShareRequest(ShareInput Input) : IDeadLetterSuppression;
+/// <summary>To a replica: an input about a share group.</summary>
+internal sealed record ShareRequest(ShareInput Input) : IRefusable
+{
+    public void Refuse() => Input.Refuse(KafkaError.NotLeaderOrFollower);
+}
 
 internal sealed class DescribeProducers
 {
@@ -74,7 +78,10 @@ internal sealed record TransferAnswer(PartitionId Group, NodeId To, KafkaError E
 /// To a replica that is being restored: append these batches, which already have their offsets and epochs. The replica releases them and
 /// answers with <see cref="BatchesRestored"/>.
 /// </summary>
-internal sealed record RestoreBatches(BufferSlice Batches) : IDeadLetterSuppression;
+internal sealed record RestoreBatches(BufferSlice Batches) : IRefusable
+{
+    public void Refuse() => Batches.Release();
+}
 
 /// <summary>
 /// From a replica: the new end of its log; null when it does not lead, is not being restored, or the batches leave a gap.
@@ -124,7 +131,10 @@ internal sealed record ForgetDamage : IDeadLetterSuppression;
 internal sealed record TaskDue(ReplicaTask Task);
 
 /// <summary>To a replica, from its child: an event of a snapshot transfer.</summary>
-internal sealed record SnapshotEvent(ISnapshotEvent Event) : IDeadLetterSuppression;
+internal sealed record SnapshotEvent(ISnapshotEvent Event) : IRefusable
+{
+    public void Refuse() => Event.Release();
+}
 
 /// <summary>
 /// To a replica: its partition was deleted or moved to other nodes. The replica answers all waiting requests with
@@ -148,7 +158,10 @@ internal sealed class ReadsIdle : IDeadLetterSuppression
 /// To read-index, or to a replica that has no such child yet: call the reader when the view holds everything that is committed now.
 /// </summary>
 /// <param name="AskedAt">A <see cref="Stopwatch"/> timestamp.</param>
-internal sealed record ConfirmRead(IReadSink Reader, long AskedAt) : IDeadLetterSuppression;
+internal sealed record ConfirmRead(IReadSink Reader, long AskedAt) : IRefusable
+{
+    public void Refuse() => Reader.Confirmed(false);
+}
 
 /// <summary>To a replica: the answer of a delivery's target.</summary>
 internal sealed record DeliverySent(Delivery Move, KafkaError Error, string? Message) : IDeadLetterSuppression;
@@ -156,8 +169,8 @@ internal sealed record DeliverySent(Delivery Move, KafkaError Error, string? Mes
 /// <summary>Answered with <see cref="SendersDescribed"/>.</summary>
 internal sealed record DescribeSenders(int MaxRecords);
 
-/// <summary>Asks a schedule's leader for the waiting records with some ids. When the replica has ended, /user/chronik answers.</summary>
-internal sealed record FindIds(KeyId[] Ids, TaskCompletionSource<FoundIds> Answer) : IDeadLetterSuppression
+/// <summary>Asks a schedule's leader for the waiting records with some ids.</summary>
+internal sealed record FindIds(KeyId[] Ids, TaskCompletionSource<FoundIds> Answer) : IRefusable
 {
     public void AnswerFrom(Replica replica)
     {
