@@ -118,9 +118,15 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
         context.System.EventStream.Publish(new LeadershipChanged(Partition!, false, epoch));
     }
 
-    ISnapshotTransfer IReplicaEffects.Send(SnapshotRequest order) =>
-        StartSnapshot(() => node.Throttle.FindSendLimit(node.Metadata.Image, node.Self, spec.Name),
+    ISnapshotTransfer IReplicaEffects.Send(SnapshotRequest order)
+    {
+        SnapshotChild sender = StartSnapshot(() => node.Throttle.FindSendLimit(node.Metadata.Image, node.Self, spec.Name),
             effects => new SnapshotSender(order, node.Replicas, effects));
+        // A sender that fails reports nothing, and the replica would wait for it until the term ends. After a report, this one is ignored.
+        // A receiver needs no such watch: its sender gives up.
+        context.WatchWith(sender.Actor, new SnapshotEvent(new SnapshotSent(order.To, order.Number, Ok: false)));
+        return sender;
+    }
 
     ISnapshotTransfer IReplicaEffects.Receive(SnapshotSource source) =>
         StartSnapshot(() => node.Throttle.FindReceiveLimit(node.Metadata.Image, node.Self, spec.Name),
@@ -140,7 +146,7 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
 
     void IReplicaEffects.Log(string line) => context.GetLogger().Info("{0}", line);
 
-    private ISnapshotTransfer StartSnapshot(Func<TokenBucket?> throttle, Func<ISnapshotEffects, SnapshotEndpoint> make)
+    private SnapshotChild StartSnapshot(Func<TokenBucket?> throttle, Func<ISnapshotEffects, SnapshotEndpoint> make)
     {
         Props props = Props.Create(() => new SnapshotActor(node, spec.Group, throttle, make)).WithDispatcher(SnapshotActor.Dispatcher);
         return new SnapshotChild(context.ActorOf(props, $"snapshot-{++_snapshotActorCount}"), context);
@@ -166,6 +172,8 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
 
     private sealed class SnapshotChild(IActorRef actor, IActorContext context) : ISnapshotTransfer
     {
+        public IActorRef Actor => actor;
+
         public void Tell(ISnapshotInput input) => actor.Tell(input is SnapshotMessage part ? new PeerSnapshot(part) : input, context.Self);
 
         public void Stop() => context.Stop(actor);
