@@ -62,6 +62,9 @@ internal sealed class PeerLink
 
     public bool IsAlive => Contact.IsAlive;
 
+    /// <summary>True if no message waits in a lane. Tests in virtual time wait for that before they advance the clock.</summary>
+    public bool IsIdle => _control.IsIdle && _bulk.IsIdle;
+
     /// <summary>The last change of <see cref="Announcements"/> that the peer has heard.</summary>
     public long HeardByPeer => Volatile.Read(ref _heardByPeer);
 

@@ -102,6 +102,15 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
 
     public long QueuedBytes => Volatile.Read(ref _queuedBytes) + Volatile.Read(ref _yieldingBytes);
 
+    /// <summary>True if all messages have been passed to <see cref="Peer"/>.</summary>
+    public bool IsIdle
+    {
+        get
+        {
+            lock (_lock) return !_sending && _queue.Count == 0 && _yielding.Count == 0;
+        }
+    }
+
     public void Add(in Outgoing message, Urgency urgency)
     {
         message.Retain();

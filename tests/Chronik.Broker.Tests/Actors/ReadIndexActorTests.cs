@@ -4,7 +4,7 @@ using Chronik.Broker.Partitions;
 using Chronik.Replication;
 using Xunit;
 
-namespace Chronik.Broker.Tests;
+namespace Chronik.Broker.Tests.Actors;
 
 /// <summary>The child of a replica that confirms reads; the test is the replica.</summary>
 public sealed class ReadIndexActorTests() : ActorTest("akka.loglevel = ERROR")
