@@ -97,6 +97,21 @@ public sealed partial class TidinessTests
         Repository.Empty(wrong, $"{page} names files and methods that are not in src:");
     }
 
+    [Fact]
+    public void The_page_about_the_actors_names_types_and_tests_that_exist()
+    {
+        string code = string.Concat(((string[])["src", "tests"]).SelectMany(f => Repository.Files(f, ".cs")).Select(Repository.Read));
+        HashSet<string> declared = [.. Declaration().Matches(code).Select(match => match.Groups[1].Value), "Props", "Ask", "NewActor"];
+        IEnumerable<string> named = TypeName().Matches(Repository.Read("docs/internals/actors.md")).Select(match => match.Groups[1].Value);
+        Repository.Empty(named.Except(declared), "docs/internals/actors.md names types that are neither ours nor Akka's:");
+    }
+
+    [GeneratedRegex(@"\b(?:class|record|interface) ([A-Z]\w+)")]
+    private static partial Regex Declaration();
+
+    [GeneratedRegex(@"`([A-Z]\w+)`")]
+    private static partial Regex TypeName();
+
     [GeneratedRegex("""
         "([^"]+\.csproj)"
         """, RegexOptions.IgnorePatternWhitespace)]
