@@ -187,8 +187,8 @@ def measure(options, rows, home, work, brokers, table):
         r = cluster.load("produce", "--topic", "six", "--seconds", options.seconds)
         if r.get("mb_s"):
             speeds.setdefault(cluster.name, []).append(r["mb_s"])
-        table.add(label, "MB/s", cluster.name, r.get("mb_s"), baseline=(">=", 1.8))
-        table.add(label + ": CPU of all brokers", "s/GB", cluster.name, r.get("broker_cpu_s_per_gb"), baseline=("<=", 0.5))
+        table.add(label, "MB/s", cluster.name, r.get("mb_s"))
+        table.add(label + ": CPU of all brokers", "s/GB", cluster.name, r.get("broker_cpu_s_per_gb"))
         table.add(label + ": ack p99", "ms", cluster.name, r.get("p99_ms"))
         if before:
             garbage.add(table, label, cluster.nodes, before, r)

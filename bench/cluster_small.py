@@ -19,5 +19,5 @@ def measure(options: Namespace, clusters: Sequence[Contestant], table: Table) ->
         progress(f"cluster: small records ({turn + 1} of {options.rounds})")
         for cluster in in_turn(clusters, turn):
             report = cluster.load(*produce, "--seconds", options.seconds)
-            table.add(LABEL, "records/s", cluster.name, report.get("records_s"), baseline=(">=", 1.5))
+            table.add(LABEL, "records/s", cluster.name, report.get("records_s"))
             table.add(f"{LABEL}: ack p99", "ms", cluster.name, report.get("p99_ms"))

@@ -12,7 +12,7 @@ class Table(Protocol):
 
     def add(
             self, label: str, unit: str, broker: str, value: float | None, *,
-            cache: Goal = None, absolute: Goal = None, baseline: Goal = None) -> None: ...
+            cache: Goal = None, fsync: Goal = None, absolute: Goal = None, baseline: Goal = None) -> None: ...
 
 
 class Contestant(Protocol):
