@@ -7,13 +7,15 @@ on:
     tags: ["v*"]
 
 permissions:
-  contents: write
+  contents: read
 
 jobs:
   tag:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
@@ -30,11 +32,15 @@ jobs:
   publish:
     needs: [test, nightly]
     runs-on: ubuntu-latest
+    permissions:
+      contents: write # To create the release.
     env:
       PACKAGE_FEED: ${{ vars.PACKAGE_FEED }}
       IMAGE: ${{ vars.IMAGE }}
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json

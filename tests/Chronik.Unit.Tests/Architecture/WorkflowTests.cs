@@ -18,6 +18,20 @@ public sealed class WorkflowTests
         Assert.True(code == 0, output);
     }
 
+    [Fact]
+    public void Only_single_jobs_may_write_and_no_checkout_keeps_the_token()
+    {
+        string[] workflows = Directory.GetFiles(Path.Combine(Repository.Root, ".github", "workflows"), "*.yml");
+        Assert.NotEmpty(workflows);
+        Assert.All(workflows.Select(File.ReadAllText), workflow =>
+        {
+            string beforeJobs = workflow[..workflow.IndexOf("\njobs:", StringComparison.Ordinal)];
+            Assert.Contains("\npermissions:", beforeJobs, StringComparison.Ordinal);
+            Assert.DoesNotContain(": write", beforeJobs, StringComparison.Ordinal);
+            Assert.Equal(workflow.Split("actions/checkout@").Length, workflow.Split("persist-credentials: false").Length);
+        });
+    }
+
     [BashFact]
     public void The_tag_of_the_version_is_accepted() => Assert.Equal((0, ""), CheckTag($"v{Version}"));
 
