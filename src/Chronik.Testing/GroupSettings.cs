@@ -14,13 +14,15 @@ internal static class GroupSettings
         SettingsOwner owner = new(ConfigResourceKind.Group, group);
         try
         {
-            // Task.Run keeps the client's awaits off the test's synchronization context, which the test may block.
-            await Task.Run(() => owner.AlterAsync(cluster, settings.Select(one => (one.Key, (string?)one.Value)))).ConfigureAwait(false);
+            await MetadataChanges.RetryAsync(_ => AlterAsync(), timeout).ConfigureAwait(false);
         }
         catch (Exception e) when (e is ClientException or ConnectionLostException)
         {
             throw new InvalidOperationException($"The group was not configured: {e.Message}", e);
         }
+
+        // Task.Run keeps the client's awaits off the test's synchronization context, which the test may block.
+        Task AlterAsync() => Task.Run(() => owner.AlterAsync(cluster, settings.Select(one => (one.Key, (string?)one.Value))));
     }
 
     /// <summary>Leaves out nodes without a controller, because they may be cut off from the others.</summary>

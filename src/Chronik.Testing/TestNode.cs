@@ -123,9 +123,16 @@ internal sealed class TestNode(int id, ChronikBrokerOptions options, TestCertifi
             PartitionCount = partitions,
             Configs = [.. settings.Select(setting => KeyValuePair.Create(setting.Key, (string?)setting.Value))],
         };
-        ItemResult result = (await Host.Node!.SubmitAsync(new CreateTopics([topic]), timeout).ConfigureAwait(false))[0];
-        if (result.Error != KafkaError.None)
-            throw new InvalidOperationException($"The topic {name} was not created: {result.Error}. {result.Message}".TrimEnd());
+        bool isNew = !Host.Node!.Metadata.Topics.ContainsKey(name);
+        await MetadataChanges.RetryAsync(CreateAsync, timeout).ConfigureAwait(false);
+
+        async Task CreateAsync(bool isRepetition)
+        {
+            ItemResult result = (await Host.Node!.SubmitAsync(new CreateTopics([topic]), timeout).ConfigureAwait(false))[0];
+            bool wasCreatedEarlier = isNew && isRepetition && result.Error == KafkaError.TopicAlreadyExists;
+            if (result.Error != KafkaError.None && !wasCreatedEarlier)
+                throw new InvalidOperationException($"The topic {name} was not created: {result.Error}. {result.Message}".TrimEnd());
+        }
     }
 
     /// <summary>Adds the request to <see cref="Requests"/>. Returns false if the test wants its answer dropped.</summary>

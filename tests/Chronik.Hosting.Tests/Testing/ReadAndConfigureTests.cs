@@ -122,6 +122,26 @@ public sealed class ReadAndConfigureTests
         Assert.Equal("tea", await FirstJobAsync(cluster.BootstrapServers, cluster.CaPem));
     }
 
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task Changes_that_are_on_their_way_to_a_lost_controller_are_repeated()
+    {
+        await using ChronikCluster cluster = await ChronikCluster.StartAsync(3);
+        await cluster.LoseNodeAsync(1); // Node 1 takes the calls, so another one must be the controller.
+        await cluster.CreateTopicAsync("older");
+        await cluster.BringBackAsync(1);
+        using IAdminClient admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = cluster.BootstrapServers }).Build();
+        int controller = (await admin.DescribeClusterAsync()).Controller.Id;
+        foreach (int other in Enumerable.Range(1, 3).Except([controller])) cluster.CutLink(controller, other);
+
+        Task<string> refusal = MessageOfAsync<InvalidOperationException>(cluster.CreateTopicAsync("older"));
+        await Task.WhenAll(
+            cluster.CreateTopicAsync("orders"), cluster.ConfigureGroupAsync("packers", ("share.auto.offset.reset", "earliest")));
+
+        Assert.Equal(0, await cluster.ProduceAsync("orders", null, "tea"));
+        Assert.Contains("TopicAlreadyExists", await refusal);
+    }
+
     private static void Secure(ChronikBrokerOptions options)
     {
         options.Tls = true;
