@@ -255,12 +255,16 @@ public sealed class PeerHubTests : ActorTest
         await ConnectAsync();
         _two.Register(Group, TestActor, [One]);
         _toTwo.IsCut = true;
-        Assert.Equal(new PeerStatus(One, IsLost: true), await ExpectMsgAsync<PeerStatus>());
+        await ExpectLossAsync();
         await Eventually.TrueAsync(() => !_two.IsAlive(One));
         _toTwo.IsCut = false;
         Assert.Equal(new PeerStatus(One, IsLost: false), await ExpectMsgAsync<PeerStatus>());
         _two.Disconnect(One);
-        Assert.Equal(new PeerStatus(One, IsLost: true), await ExpectMsgAsync<PeerStatus>());
+        await ExpectLossAsync();
+
+        // A return is reported twice if the peer has noticed the break, too, and its new contact number comes later.
+        async Task ExpectLossAsync() =>
+            Assert.Equal(new PeerStatus(One, IsLost: true), await FishForMessageAsync<PeerStatus>(status => status.IsLost));
     }
 
     [Fact]
