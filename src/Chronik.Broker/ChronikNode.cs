@@ -209,6 +209,9 @@ public sealed class ChronikNode : IBrokerNode
 
     public PartitionLocation? Locate(TopicId topic, int partition) => _parts.Locator.Locate(Metadata, topic, partition);
 
+    /// <inheritdoc cref="LocalPartitions.WaitForLeasesAsync"/>
+    internal Task WaitForLeasesAsync() => _parts.Partitions.WaitForLeasesAsync(_parts.Node.Peers.Options.Liveness.Lease);
+
     public bool IsReachable(NodeId node) => _parts.Node.Peers.IsAlive(node);
 
     public bool CanServeReads(NodeId node) =>

@@ -6,6 +6,8 @@ namespace Chronik.Broker.Partitions;
 /// <summary>The replicas on this node, by partition. Thread-safe.</summary>
 internal sealed class LocalPartitions
 {
+    private static readonly TimeSpan LeaseCheckInterval = TimeSpan.FromMilliseconds(50);
+
     private readonly ConcurrentDictionary<PartitionId, Partition> _partitions = new();
     private readonly ConcurrentDictionary<PartitionId, bool> _failed = new();
     private long _additions;
@@ -19,6 +21,18 @@ internal sealed class LocalPartitions
     public long Additions => Volatile.Read(ref _additions);
 
     public Partition? Find(PartitionId partitionId) => _partitions.GetValueOrDefault(partitionId);
+
+    /// <summary>
+    /// Waits while a leader here lacks its lease. A short pause of the process ends all leases until the next pings are confirmed.
+    /// </summary>
+    public async Task WaitForLeasesAsync(TimeSpan timeout)
+    {
+        long began = TimeProvider.System.GetTimestamp();
+        while (All.Any(LacksLease) && TimeProvider.System.GetElapsedTime(began) < timeout)
+            await Task.Delay(LeaseCheckInterval).ConfigureAwait(false);
+
+        static bool LacksLease(Partition partition) => partition.PublishedView.IsLeader && !partition.View.IsLeader;
+    }
 
     /// <summary>Raised on the replica's thread when a replica has started here.</summary>
     public event Action<Partition>? Added;

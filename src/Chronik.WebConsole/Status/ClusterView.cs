@@ -128,6 +128,7 @@ internal sealed class ClusterView : IDisposable
     {
         MetadataImage image = _node.Metadata;
         NodeReply[] answers = await AskNodesAsync(image.Brokers.Keys).ConfigureAwait(false);
+        await _node.WaitForLeasesAsync().ConfigureAwait(false); // Otherwise a short pause would show as an outage.
         Dictionary<NodeId, NodeReply> byNode = answers.ToDictionary(one => one.Node);
         IEnumerable<BrokerImage> brokers = image.Brokers.Values.OrderBy(broker => broker.Id.Value);
         PartitionTally tally = new(_node, image, States);
