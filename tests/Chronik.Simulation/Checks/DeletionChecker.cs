@@ -28,6 +28,13 @@ internal sealed class DeletionChecker(Simulation sim, RestoreChecker restore)
         foreach (Deletion deletion in _waiting.FindAll(deletion => Counts(deletion, plan)))
         {
             _waiting.Remove(deletion);
+            KafkaOffset? begin = plan.TryFind(deletion.Group.Id)?.Begin;
+            if (begin < deletion.To && !TakesRecords(deletion with { To = begin }, plan))
+            {
+                _waiting.Add(deletion with { From = begin.Value }); // The first copy has begun among the deleted records.
+                continue;
+            }
+
             if (!TakesRecords(deletion, plan) || ReplacesLostTombstones(deletion, plan, key)) continue;
             string what = deletion.To is { } to ? $"of {deletion.From} to {to}" : "of the topic";
             restore.Require(plan, deletion.Before, $"group {deletion.Group.Check.Name}: with {key}, the deletion {what} counts");
