@@ -1,7 +1,7 @@
 // The arrows in the picture of the cluster.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inLanes, shapeOf } from '../../src/Chronik.WebConsole/Web/arrows.js';
+import { inLanes, shapeOf } from '../../src/tools/Chronik.WebConsole/Web/arrows.js';
 
 test('arrows that overlap get lanes of their own, and end at their boxes', () => {
   const arrows = inLanes([{ from: 2, to: 0 }, { from: 0, to: 1 }, { from: 1, to: 2 }, { from: 1, to: 0 }]);

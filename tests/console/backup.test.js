@@ -1,7 +1,7 @@
 // The overview's sentences about the backup.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { backupSummary } from '../../src/Chronik.WebConsole/Web/backup.js';
+import { backupSummary } from '../../src/tools/Chronik.WebConsole/Web/backup.js';
 
 const whole = { store: 's3://b', secondsBehind: 0, pendingBytes: 0, lostObjects: 0, uncopiedCount: 0, uncopied: [] };
 const healthy = { partitions: { leaderless: 0 }, nodes: [{ leads: 3, report: {} }, { leads: 0 }] };

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach } from 'node:test';
 import { JSDOM } from 'jsdom';
-import { useState } from '../../src/Chronik.WebConsole/Web/hooks.js';
-import { html } from '../../src/Chronik.WebConsole/Web/html.js';
-import { render } from '../../src/Chronik.WebConsole/Web/render.js';
+import { useState } from '../../src/tools/Chronik.WebConsole/Web/hooks.js';
+import { html } from '../../src/tools/Chronik.WebConsole/Web/html.js';
+import { render } from '../../src/tools/Chronik.WebConsole/Web/render.js';
 
-export * from '../../src/Chronik.WebConsole/Web/hooks.js';
+export * from '../../src/tools/Chronik.WebConsole/Web/hooks.js';
 export { html };
 
 export const { window } = new JSDOM();

@@ -1,7 +1,7 @@
 // What the page shows of the list of problems.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { shownProblems } from '../../src/Chronik.WebConsole/Web/problems.js';
+import { shownProblems } from '../../src/tools/Chronik.WebConsole/Web/problems.js';
 
 const outage = { kind: 'outage', level: 'warn', what: 'outage' };
 const groups = ['a', 'b', 'c', 'd'].map(what => ({ kind: 'group', level: what === 'a' ? 'bad' : 'warn', what }));

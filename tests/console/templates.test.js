@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import ts from 'typescript';
-import { parseTemplate } from '../../src/Chronik.WebConsole/Web/htmlParser.js';
+import { parseTemplate } from '../../src/tools/Chronik.WebConsole/Web/htmlParser.js';
 import { html, show, takeErrors } from './page.js';
 
 const markupOf = content => show(content).container.innerHTML;
@@ -75,7 +75,7 @@ for (const [template, cause] of [
 
 // A template is parsed when it first runs, and no browser test reaches them all.
 test('all templates of the console are valid', () => {
-  const folder = new URL('../../src/Chronik.WebConsole/Web/', import.meta.url);
+  const folder = new URL('../../src/tools/Chronik.WebConsole/Web/', import.meta.url);
   const templates = readdirSync(folder).filter(name => name.endsWith('.js')).flatMap(name => {
     const source = readFileSync(new URL(name, folder), 'utf8');
     return templatesIn(ts.createSourceFile(name, source, ts.ScriptTarget.Latest));

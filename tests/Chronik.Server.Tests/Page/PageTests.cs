@@ -10,7 +10,7 @@ namespace Chronik.Server.Tests.Page;
 [Collection(nameof(ConsoleBroker))]
 public sealed class PageTests(ConsoleBroker broker)
 {
-    private const string Web = "src/Chronik.WebConsole/Web";
+    private const string Web = "src/tools/Chronik.WebConsole/Web";
 
     [Fact]
     public async Task The_page_loads_only_from_the_node_and_runs_no_other_scripts()

@@ -12,10 +12,11 @@ public sealed partial class FormatsTests
     {
         string page = Repository.Read(Page);
         List<string> missing = new();
-        Collect("src/Chronik.Metadata/Records/MetadataRecordCodec.cs", Numbered(), m => $"| {m.Groups["number"]} | {m.Groups["name"]} |");
-        Collect("src/Chronik.Broker/Transport/FrameFormat.cs", Numbered(), m => $"| {m.Groups["number"]} | ");
-        Collect("src/Chronik.Broker/RpcTable.cs", Manifest(), m => $"`{m.Groups["manifest"]}`");
-        Collect("src/Chronik.Broker/Partitions/Replicas/ReplicaEventSerializer.cs", EventManifest(), m => $"`{m.Groups["manifest"]}`");
+        Collect(
+            "src/core/Chronik.Metadata/Records/MetadataRecordCodec.cs", Numbered(), m => $"| {m.Groups["number"]} | {m.Groups["name"]} |");
+        Collect("src/node/Chronik.Broker/Transport/FrameFormat.cs", Numbered(), m => $"| {m.Groups["number"]} | ");
+        Collect("src/node/Chronik.Broker/RpcTable.cs", Manifest(), m => $"`{m.Groups["manifest"]}`");
+        Collect("src/node/Chronik.Broker/Partitions/Replicas/ReplicaEventSerializer.cs", EventManifest(), m => $"`{m.Groups["manifest"]}`");
         Repository.Empty(missing, $"{Page} lists every record and message, and the level that it belongs to");
 
         void Collect(string source, Regex pattern, Func<Match, string> expected)

@@ -80,7 +80,7 @@ public sealed partial class LayeringTests
     /// <summary>Pure, too, so that the simulator can step it.</summary>
     private static readonly IEnumerable<string> FailureDetector =
         from name in (string[])["FailureDetector", "LivenessOptions", "PeerContact", "SilenceLimit"]
-        select $"src/Chronik.Broker/Liveness/{name}.cs";
+        select $"src/node/Chronik.Broker/Liveness/{name}.cs";
 
     /// <summary>The folders of Chronik.Broker: each may refer to those before it. The files outside all folders may refer to all.</summary>
     private static readonly string[] BrokerFolders =
@@ -117,23 +117,23 @@ public sealed partial class LayeringTests
     }
 
     [Fact]
-    public void Folders_of_the_broker_reference_only_those_above() => AssertOrder("src/Chronik.Broker/", BrokerFolders);
+    public void Folders_of_the_broker_reference_only_those_above() => AssertOrder("src/node/Chronik.Broker/", BrokerFolders);
 
     [Fact]
-    public void Folders_of_the_gateway_reference_only_those_above() => AssertOrder("src/Chronik.Gateway/", GatewayFolders);
+    public void Folders_of_the_gateway_reference_only_those_above() => AssertOrder("src/node/Chronik.Gateway/", GatewayFolders);
 
     [Fact]
     public void Folders_of_the_http_project_reference_only_those_above() =>
-        AssertOrder("src/Chronik.Http/", ["Access", "Routing", "Monitoring"]);
+        AssertOrder("src/node/Chronik.Http/", ["Access", "Routing", "Monitoring"]);
 
     [Fact]
     public void Folders_of_the_console_reference_only_those_above() =>
-        AssertOrder("src/Chronik.WebConsole/", ["Common", "Status", "Connections", "Records", "Api", "Routes"]);
+        AssertOrder("src/tools/Chronik.WebConsole/", ["Common", "Status", "Connections", "Records", "Api", "Routes"]);
 
     [Fact]
     public void The_folder_of_the_handlers_has_only_handlers_and_their_table()
     {
-        IEnumerable<string> others = Repository.Files("src/Chronik.Gateway/Handlers", ".cs")
+        IEnumerable<string> others = Repository.Files("src/node/Chronik.Gateway/Handlers", ".cs")
             .Where(file => !file.EndsWith("Handler.cs", StringComparison.Ordinal) && Path.GetFileName(file) != "ApiTable.cs");
         Repository.Empty(others, "Files that belong in the folder of their subject:");
     }
@@ -172,7 +172,7 @@ public sealed partial class LayeringTests
     [Fact]
     public void The_client_package_brings_every_package_that_its_assemblies_need()
     {
-        string[] needed = Repository.References("src/Chronik.Protocol/Chronik.Protocol.csproj").Packages;
+        string[] needed = Repository.References("src/core/Chronik.Protocol/Chronik.Protocol.csproj").Packages;
         string[] named = Repository.References("src/Chronik.Client/Chronik.Client.csproj").Packages;
         Repository.Empty(needed.Except(named), "Packages that src/Chronik.Client/Chronik.Client.csproj should name:");
     }
@@ -181,7 +181,7 @@ public sealed partial class LayeringTests
     public void Pure_layers_know_no_files_sockets_clocks_tasks_or_actors()
     {
         List<string> wrong = new();
-        foreach (string file in Pure.SelectMany(p => Repository.Files("src/" + p, ".cs")).Concat(FailureDetector))
+        foreach (string file in Pure.SelectMany(p => Repository.Files("src/core/" + p, ".cs")).Concat(FailureDetector))
         {
             string code = Comment().Replace(Repository.Read(file), match => new string('\n', match.Value.Count(c => c == '\n')));
             wrong.AddRange(Impure().Matches(code).Select(m => $"{file}:{1 + code.AsSpan(0, m.Index).Count('\n')}: {m.Value}"));
