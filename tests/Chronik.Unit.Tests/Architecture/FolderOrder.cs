@@ -14,7 +14,7 @@ internal static class FolderOrder
     ];
 
     /// <summary>Each use of a type that is declared only in folders below the file's own. Files outside all folders come last.</summary>
-    /// <param name="order">The folders, the one that the others may use first.</param>
+    /// <param name="order">The folders, the one that the others may use first. A subfolder may have a later place.</param>
     /// <param name="files">Paths relative to the project, and their text.</param>
     public static IReadOnlyList<string> Violations(IReadOnlyList<string> order, IEnumerable<(string Path, string Text)> files)
     {
@@ -53,7 +53,7 @@ internal static class FolderOrder
 
     private static int PlaceOf(IReadOnlyList<string> order, string path)
     {
-        int slash = path.IndexOf('/', StringComparison.Ordinal);
-        return slash < 0 ? order.Count : order.ToList().IndexOf(path[..slash]);
+        if (!path.Contains('/', StringComparison.Ordinal)) return order.Count;
+        return order.ToList().FindLastIndex(folder => path.StartsWith($"{folder}/", StringComparison.Ordinal));
     }
 }

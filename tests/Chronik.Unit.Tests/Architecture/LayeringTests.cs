@@ -93,7 +93,7 @@ public sealed partial class LayeringTests
     private static readonly string[] GatewayFolders =
     [
         "Settings", "Access", "Clients", "Diagnostics", "Transport", "Memory", "Lookups", "Sessions", "Queues", "FatalAnswers", "Services",
-        "Forwarding", "Network", "Produce", "Fetch", "Shares", "Topics", "Telemetry", "Handlers",
+        "Forwarding", "Network", "Produce", "Fetch", "Queues/Shares", "Topics", "Telemetry", "Handlers",
     ];
 
     [Fact]
