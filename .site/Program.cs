@@ -19,7 +19,7 @@ Pages pages = new(repository: "..", output: "obj/pages");
 pages.CopyAll();
 List<string> problems = [.. Navigation.Write(pages).Select(page => $"{page} is not in the navigation. Link to it in docs/README.md.")];
 if (!Docfx("metadata")) return 1;
-ApiReference api = new(list: "../tests/Chronik.Hosting.Tests/PublicApi/types-for-users.txt", folder: "obj/pages/api");
+ApiReference api = new(list: "../tests/Chronik.Libraries.Tests/PublicApi/types-for-users.txt", folder: "obj/pages/api");
 problems.AddRange(api.Compare());
 api.WriteNavigation();
 if (!Docfx("build")) problems.Add("DocFX reports the problems above. Its obj/pages is a copy of the repository's pages.");
