@@ -6,10 +6,10 @@ import sys
 import threading
 import time
 
-import cluster_small
-import garbage
+from rows import cluster_small
+from rig import garbage
 from brokers import BASELINE, CACHE, OURS, Broker, answers, executable, in_turn, kafka_nodes, load, own_folder
-from warm_up import warm_up
+from rig.warm_up import warm_up
 
 ROWS = [
     "cluster-produce", "cluster-open", "cluster-small", "cluster-failover", "cluster-rolling", "cluster-idle", "cluster-create",

@@ -13,11 +13,10 @@ import time
 from argparse import Namespace
 from pathlib import Path
 
-from applications import PROGRAM, PROJECT
 from brokers import CACHE, OURS, ROOT
-from common import progress
-from ill_clients import CLIENTS, JAVA, LIBRDKAFKA, Clients, compile_java
-from ill_cluster import (
+from rig.common import progress
+from rig.ill_clients import CLIENTS, JAVA, LIBRDKAFKA, Clients, compile_java
+from rig.ill_cluster import (
     BUSY,
     IDLE,
     INSIDE,
@@ -26,7 +25,8 @@ from ill_cluster import (
     IllCluster,
     isolate,
 )
-from illnesses import ILLNESSES, Illness
+from rig.illnesses import ILLNESSES, Illness
+from rows.applications import PROGRAM, PROJECT
 
 LONGEST_SECONDS = 30
 LEAST_WATCH_SECONDS = 8

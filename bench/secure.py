@@ -10,7 +10,7 @@ import sys
 import time
 
 from brokers import BASELINE, CACHE, OURS, Broker, executable, in_turn, kafka_nodes, load
-from warm_up import warm_up
+from rig.warm_up import warm_up
 
 ROWS = ["security"]
 RULES = 10_000

@@ -27,9 +27,9 @@ from collections.abc import Callable, Iterator
 
 from brokers import OURS, ROOT, in_turn
 from cluster import NODES
-from common import Goal, Report, progress
-from contestants import new_cluster
-from rabbit import RABBIT, SERVER, rabbit_nodes
+from rig.common import Goal, Report, progress
+from rig.contestants import new_cluster
+from rig.rabbit import RABBIT, SERVER, rabbit_nodes
 
 PARTS = ["rate", "idle", "kill"]
 PROJECT = os.path.join(ROOT, "bench/Chronik.Benchmarks")

@@ -14,8 +14,8 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).parents[3] / "bench"))
 
 from brokers import OURS
-from ill_clients import CLIENTS, JAVA, LIBRDKAFKA, Clients, compile_java
-from ill_cluster import (
+from rig.ill_clients import CLIENTS, JAVA, LIBRDKAFKA, Clients, compile_java
+from rig.ill_cluster import (
     BUSY,
     IDLE,
     PARTITIONS,
@@ -25,7 +25,7 @@ from ill_cluster import (
     isolate,
     until,
 )
-from illnesses import ILLNESSES, Illness
+from rig.illnesses import ILLNESSES, Illness
 
 IDLE_PARTITIONS = 12
 JOBS_AT_ONCE = 200  # With one at a time, each job waits for a commit, and the worker falls behind on a busy machine.

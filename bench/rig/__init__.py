@@ -1,0 +1,1 @@
+"""What the rows and scripts measure with: brokers, clients, disks and illnesses."""

@@ -1,0 +1,1 @@
+"""The rows of `run`. Each module has ROWS and measure."""
