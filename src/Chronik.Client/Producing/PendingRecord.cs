@@ -48,7 +48,7 @@ internal abstract class PendingRecord
     /// <summary>Null if the topic can do what the record asks. A broker would take the headers for plain ones, without an error.</summary>
     public string? WhyUnfit(TopicInfo topic)
     {
-        const string Target = TopicLookup.ScheduleTarget;
+        const string Target = TopicSettings.ScheduleTarget;
         if (Schedule is not null && topic.HasScheduleTarget is null) return Unreadable(Target, "Scheduled records");
         if (Schedule is not null && topic.HasScheduleTarget == false)
             return $"{topic.Name} has no setting {Target}, so the record would be delivered at once. Write to a topic that has it.";

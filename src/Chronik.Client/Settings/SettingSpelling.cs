@@ -10,7 +10,7 @@ internal static class SettingSpelling
     {
         if (reported is null) return false;
         wanted = Amounts.ToBrokerValue(name, wanted).Trim();
-        if (name == TopicLookup.ScheduleTarget) return wanted == reported; // A topic's name may look like a switch or a number.
+        if (name == TopicSettings.ScheduleTarget) return wanted == reported; // A topic's name may look like a switch or a number.
         if (bool.TryParse(wanted, out bool isOn)) return bool.TryParse(reported, out bool isReportedOn) && isOn == isReportedOn;
         return NumberOf(wanted) is { } number ? number == NumberOf(reported) : ItemsOf(wanted).SetEquals(ItemsOf(reported));
     }

@@ -5,6 +5,8 @@ namespace Chronik.Client;
 /// <summary>Reads and changes the settings of a topic. <see cref="SettingsOwner"/> explains the parameters.</summary>
 internal static class TopicSettings
 {
+    public const string ScheduleTarget = "schedule.target";
+
     /// <exception cref="ClientException">The broker refuses.</exception>
     public static Task<IReadOnlyList<SettingRow>> ReadAsync(KafkaCluster cluster, string topic, bool explains = false) =>
         Of(topic).ReadAsync(cluster, explains);

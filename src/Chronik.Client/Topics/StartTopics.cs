@@ -19,7 +19,7 @@ internal sealed class StartTopics(IDictionary<string, int> topics, IDictionary<s
         using KafkaCluster cluster = new(dialer, Timeout, stop) { RetriesFromStart = true };
 
         // Topics with schedule.target come last (false sorts before true), because their target topic must exist first.
-        foreach (string topic in topics.Keys.OrderBy(name => SettingsOf(name).ContainsKey(TopicLookup.ScheduleTarget)))
+        foreach (string topic in topics.Keys.OrderBy(name => SettingsOf(name).ContainsKey(TopicSettings.ScheduleTarget)))
             await CreateIfMissingAsync(cluster, topic, warn);
     }
 

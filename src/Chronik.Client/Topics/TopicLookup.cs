@@ -7,8 +7,6 @@ namespace Chronik.Client;
 /// <summary>Asks a cluster what a producer needs to know about a topic.</summary>
 internal static class TopicLookup
 {
-    public const string ScheduleTarget = "schedule.target";
-
     /// <summary>How long an answer may be used while nothing fails.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(30);
 
@@ -57,7 +55,7 @@ internal static class TopicLookup
             {
                 MaxMessageBytes = int.TryParse(ValueOf("max.message.bytes"), CultureInfo.InvariantCulture, out int bytes) ? bytes : null,
                 Compression = ValueOf("compression.type"),
-                HasScheduleTarget = ValueOf(ScheduleTarget) is { Length: > 0 },
+                HasScheduleTarget = ValueOf(TopicSettings.ScheduleTarget) is { Length: > 0 },
                 HasVersions = ValueOf("key.index") == "versions",
             };
 

@@ -103,7 +103,7 @@ internal sealed class HostedBroker : IExtension, IActorCluster
         return new TopicInfo(name, topic.Partitions.Length)
         {
             Id = topic.Id,
-            HasScheduleTarget = topic.Configs.GetValueOrDefault(TopicLookup.ScheduleTarget) is { Length: > 0 },
+            HasScheduleTarget = topic.Configs.GetValueOrDefault(TopicSettings.ScheduleTarget) is { Length: > 0 },
             MaxMessageBytes = TopicConfigs.Parse(metadata, topic, Node.Id, Node.Settings).MaxMessageBytes,
         };
     }

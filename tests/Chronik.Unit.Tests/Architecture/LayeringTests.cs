@@ -96,6 +96,13 @@ public sealed partial class LayeringTests
         "Forwarding", "Network", "Produce", "Fetch", "Queues/Shares", "Topics", "Telemetry", "Handlers",
     ];
 
+    /// <summary>The folders of Chronik.Client, by the same rule.</summary>
+    private static readonly string[] ClientFolders =
+    [
+        "Text", "Forwarded", "Connections", "Settings", "Topics", "Groups", "Fetching", "Diagnostics", "Records", "Producing", "Keys",
+        "Queues", "Broadcasts", "Registration",
+    ];
+
     [Fact]
     public void Projects_reference_only_what_their_layer_may()
     {
@@ -116,11 +123,38 @@ public sealed partial class LayeringTests
         Repository.Empty(wrong, "References that the layers forbid:");
     }
 
+    [Theory]
+    [InlineData("src/core", "src/core")]
+    [InlineData("src/node", "src/core src/node")]
+    [InlineData("src/Chronik.Client", "src/core")]
+    [InlineData("src/tools", "src/core src/node src/Chronik.Client src/tools")]
+    public void A_group_of_projects_references_only_the_groups_below_it(string group, string below)
+    {
+        IEnumerable<string> referenced = Repository.Files(group, ".csproj").SelectMany(project => Repository.References(project).Projects);
+        Repository.Empty(referenced.Except(below.Split(' ').SelectMany(ProjectsIn)), $"{group} must not reference:");
+    }
+
+    [Fact]
+    public void The_first_picture_of_the_architecture_shows_each_project_in_its_folder()
+    {
+        string picture = Repository.Read("docs/internals/architecture.md").Split("```")[1];
+        IEnumerable<string> shown =
+            from box in Box().Matches(picture)
+            from name in box.Groups["projects"].Value.Split(", ")
+            select $"{box.Groups["folder"]}/Chronik.{name}/Chronik.{name}.csproj";
+        Assert.Equal(Repository.Files("src", ".csproj"), shown.Order(StringComparer.Ordinal));
+    }
+
     [Fact]
     public void Folders_of_the_broker_reference_only_those_above() => AssertOrder("src/node/Chronik.Broker/", BrokerFolders);
 
     [Fact]
     public void Folders_of_the_gateway_reference_only_those_above() => AssertOrder("src/node/Chronik.Gateway/", GatewayFolders);
+
+    /// <summary>The files outside all folders are the API of users, which every folder may name.</summary>
+    [Fact]
+    public void Folders_of_the_client_reference_only_those_above() =>
+        AssertOrder("src/Chronik.Client/", ClientFolders, isChecked: file => file.Contains('/', StringComparison.Ordinal));
 
     [Fact]
     public void Folders_of_the_http_project_reference_only_those_above() =>
@@ -190,11 +224,21 @@ public sealed partial class LayeringTests
         Repository.Empty(wrong, "A pure layer is handed what it needs; it does not reach out for:");
     }
 
-    private static void AssertOrder(string project, string[] folders)
+    private static IEnumerable<string> ProjectsIn(string folder) =>
+        Repository.Files(folder, ".csproj").Select(project => Path.GetFileNameWithoutExtension(project));
+
+    private static void AssertOrder(string project, string[] folders, Func<string, bool>? isChecked = null)
     {
-        IEnumerable<(string, string)> files = Repository.Files(project, ".cs").Select(f => (f[project.Length..], Repository.Read(f)));
+        IEnumerable<(string, string)> files =
+            from file in Repository.Files(project, ".cs")
+            let path = file[project.Length..]
+            where isChecked?.Invoke(path) != false
+            select (path, Repository.Read(file));
         Repository.Empty(FolderOrder.Violations(folders, files), "References to a folder below:");
     }
+
+    [GeneratedRegex("<b>(?<folder>[^<]+)</b>.*<i>(?<projects>[^<]+)</i>")]
+    private static partial Regex Box();
 
     [GeneratedRegex("""//[^\n]*|/\*.*?\*/|@?"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)+'""", RegexOptions.Singleline)]
     private static partial Regex Comment();

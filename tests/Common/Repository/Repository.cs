@@ -10,17 +10,13 @@ internal static class Repository
     public static string Root { get; } = FindRoot();
 
     /// <summary>Every file below a folder of the repository, as paths relative to the root, with forward slashes.</summary>
+    /// <exception cref="DirectoryNotFoundException">The folder is missing. A check of its files would otherwise always pass.</exception>
     public static IReadOnlyList<string> Files(string folder, params string[] endings)
     {
         List<string> files = new();
         Stack<string> open = new([Path.Combine(Root, folder)]);
         while (open.TryPop(out string? directory))
         {
-            if (!Directory.Exists(directory))
-            {
-                continue;
-            }
-
             foreach (string below in Directory.EnumerateDirectories(directory).Where(d => !BuildOutput.Contains(Path.GetFileName(d))))
             {
                 open.Push(below);
