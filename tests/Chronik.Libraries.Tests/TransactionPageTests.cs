@@ -14,6 +14,8 @@ public sealed class TransactionPageTests(BrokerFixture fixture) : IClassFixture<
     private ChronikBroker Broker => fixture.Broker;
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Each_order_gives_one_invoice_and_one_parcel_although_the_program_fails_in_a_transaction()
     {
         await fixture.OutputAsync(Regex.Match(DocumentCode.Read(Page), "`chronik (topic create [^`]+)`").Groups[1].Value);

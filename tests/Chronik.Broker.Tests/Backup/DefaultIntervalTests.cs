@@ -78,6 +78,8 @@ public sealed class DefaultIntervalTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_topic_that_is_deleted_before_a_restored_cluster_has_described_itself_waits_for_earlier_writes_too()
     {
         await using (NodeFixture old = await NodeFixture.StartAsync(objectStore: Options))

@@ -20,6 +20,8 @@ public sealed class TopicRestoreTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Deleted_records_are_listed_and_come_back_with_objects_of_their_own(bool isTopicDeleted)
     {
         _store.Clock = () => DateTimeOffset.UnixEpoch;

@@ -23,6 +23,8 @@ public sealed class BitRotTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_flipped_bit_in_a_segment_is_found_logged_and_repaired(bool isLeader)
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Scrubbed);
@@ -129,6 +131,8 @@ public sealed class BitRotTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_damaged_replica_stays_while_another_one_is_not_in_sync()
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Scrubbed);

@@ -47,6 +47,8 @@ public sealed class IsrTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_dead_replica_leaves_the_ISR_and_returns_when_it_has_caught_up()
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Hasty with { MinInsyncReplicas = 3 });

@@ -20,6 +20,8 @@ public sealed class ObjectStoreCatchUpTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_wiped_replica_is_restored_from_the_store_or_else_from_its_leader(bool fails)
     {
         await using ReplicaCluster cluster = await StartAsync(localRetentionMs: -1);

@@ -45,6 +45,8 @@ public sealed class ReadTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task An_isolated_replica_confirms_no_read()
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: ShortTimeouts);

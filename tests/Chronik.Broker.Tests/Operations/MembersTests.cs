@@ -11,6 +11,8 @@ namespace Chronik.Broker.Tests;
 public sealed class MembersTests
 {
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_partition_accepts_records_during_moves()
     {
         await using NodeCluster cluster = await NodeCluster.FoundAsync(3);
@@ -88,6 +90,8 @@ public sealed class MembersTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_lost_node_can_be_replaced()
     {
         await using NodeCluster cluster = await NodeCluster.FoundAsync(3);

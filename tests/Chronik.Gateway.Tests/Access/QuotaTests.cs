@@ -60,6 +60,8 @@ public sealed class QuotaTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task The_answer_leaves_at_once_and_the_next_request_waits_for_the_end_of_the_pause()
     {
         GatewayLimits limits = new() { MaxIdle = TimeSpan.FromSeconds(3) }; // A pause is longer, and does not count as idle.

@@ -65,6 +65,8 @@ public sealed class TwoClustersTests(ImportFixture clusters) : IClassFixture<Imp
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Only_a_harmless_command_asks_the_local_node_in_place_of_missing_brokers(bool areSilent)
     {
         using TcpListener silent = new(IPAddress.Loopback, 0);

@@ -17,6 +17,8 @@ public sealed class WorkerReportTests(BrokerFixture broker) : IClassFixture<Brok
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_named_worker_warns_of_skipped_records_only_at_its_first_start(bool isActor)
     {
         await broker.Broker.CreateTopicAsync(_name, partitions: 2);
@@ -38,6 +40,8 @@ public sealed class WorkerReportTests(BrokerFixture broker) : IClassFixture<Brok
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_letter_names_the_exception(bool isActor)
     {
         await broker.Broker.CreateTopicAsync(_name);

@@ -25,6 +25,8 @@ public sealed class OrderStartTests(BrokerFixture broker) : IClassFixture<Broker
     [InlineData("share.delivery.count.limit=5", "ConfigureGroup=true", 5)]
     [InlineData("", "GroupSettings:share.delivery.count.limit=3", 3)]
     [InlineData("share.ordering=key", "ConfigureGroup=false", 5)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_group_gets_order_and_ten_attempts_unless_someone_has_chosen(string prepared, string option, int attempts)
     {
         await _queue.CreateAsync(prepared);

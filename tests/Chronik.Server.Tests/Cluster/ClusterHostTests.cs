@@ -138,6 +138,8 @@ public sealed class ClusterHostTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_later_node_joins_and_gets_new_partitions()
     {
         ChronikHost first = await _cluster.BeginAsync(1, 1);

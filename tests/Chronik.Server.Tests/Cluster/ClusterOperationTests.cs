@@ -145,6 +145,8 @@ public sealed class ClusterOperationTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_node_joins_gets_its_share_is_drained_and_removed()
     {
         ChronikHost first = await _cluster.BeginAsync(1, expect: 1, more: TestCluster.AkkaAt(0));

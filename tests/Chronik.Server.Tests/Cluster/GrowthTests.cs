@@ -13,6 +13,8 @@ public sealed class GrowthTests
     private static readonly string[] Wait = ["--wait", "--timeout", $"{Eventually.Timeout.TotalSeconds}"];
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_grown_cluster_names_what_is_at_risk_and_says_when_a_node_may_stop()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1);

@@ -16,6 +16,8 @@ public sealed class StandbyTests
     private static readonly NodeId Standby = new(4);
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_standby_has_all_records_without_a_vote_and_continues_alone()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(3);

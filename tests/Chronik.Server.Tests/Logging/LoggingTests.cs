@@ -108,6 +108,8 @@ public sealed class LoggingTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Retention_logs_one_line_for_each_topic()
     {
         await using TestCluster cluster = new();

@@ -25,6 +25,8 @@ public sealed class FailureTests(ConsoleBroker shared)
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_deletion_names_what_it_stops_and_the_status_shows_it()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, OneCoordinator);

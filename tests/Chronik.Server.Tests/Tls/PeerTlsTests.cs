@@ -66,6 +66,8 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Brokers_forward_requests_to_each_other_over_TLS()
     {
         await using TestCluster cluster = _cluster;

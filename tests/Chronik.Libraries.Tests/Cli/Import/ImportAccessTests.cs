@@ -154,6 +154,8 @@ public sealed class ImportAccessTests(BrokerFixture cli) : IClassFixture<BrokerF
     [InlineData("deny app --operation Write --topic shop.done", false)]
     [InlineData("deny app --operation Read --topic shop.d --prefix", false)]
     [InlineData("deny app --operation All --topic shop. --prefix", true)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_rule_that_closes_a_finished_topic_stays_behind_and_no_new_topic_loses_it(string rule, bool coversNew)
     {
         await HereAsync("topic create shop.done");

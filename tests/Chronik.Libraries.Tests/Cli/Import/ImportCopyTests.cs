@@ -9,6 +9,8 @@ namespace Chronik.Cli.Tests;
 public sealed class ImportCopyTests(ImportFixture import) : IClassFixture<ImportFixture>
 {
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Two_importers_and_a_lost_answer_duplicate_nothing_while_records_and_partitions_are_added()
     {
         string lines = string.Join('\n', Enumerable.Range(0, 20_000));
@@ -58,6 +60,8 @@ public sealed class ImportCopyTests(ImportFixture import) : IClassFixture<Import
     [Theory]
     [InlineData("shorter", "0 a 1", "the source ends at offset 1, and the copy at 2")]
     [InlineData("regrown", "0 a 1,1 b 9,2 c 3", "no longer has the record that was copied to offset 1")]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_source_that_does_not_continue_the_copy_stops_the_topic(string topic, string source, string reason)
     {
         await import.PlantSourceAsync(topic, source.Split(',').Select(Batch));

@@ -14,6 +14,8 @@ public sealed class ImportOlderSourceTests(ImportFixture import) : IClassFixture
     [Theory]
     [InlineData(8, 4, 11)]
     [InlineData(5, 2, 6)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_topic_and_its_group_are_imported(short metadata, short listOffsets, short fetch)
     {
         string topic = $"older-{metadata}";

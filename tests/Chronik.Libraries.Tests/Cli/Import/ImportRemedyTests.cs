@@ -13,6 +13,8 @@ public sealed class ImportRemedyTests(ImportFixture import) : IClassFixture<Impo
     [Theory]
     [InlineData("purged", 5, 1)]
     [InlineData("drained", 6, 0)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_deletion_ahead_of_the_copy_is_skipped_and_reported(string topic, long start, int records)
     {
         await import.PlantSourceAsync(topic, Batches("5 f 6"), start: start);

@@ -50,6 +50,8 @@ public sealed class ImportStatusTests(ImportFixture import) : IClassFixture<Impo
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task An_importer_vouches_for_a_copy_that_it_has_begun_or_continues_in_time()
     {
         long began = NowMs;
