@@ -105,42 +105,29 @@ public sealed class RestorePointTests : IDisposable
         Assert.Equal("first", Committed(await ServedAsync(fresh)));
     }
 
-    [Fact]
-    public async Task A_point_is_given_up_if_its_records_are_deleted_before_their_copy()
+    /// <param name="unlistedEnd">The end of an upload that the log has not recorded. A later one may replace it.</param>
+    [Theory]
+    [InlineData(null)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_point_is_given_up_if_its_records_are_deleted_before_their_copy(int? unlistedEnd)
     {
         await using NodeFixture node = await StartWithAsync(Options);
         Partition orders = await CreateAsync(node);
         await AppendInTransactionAsync(node, orders, producer: 1, sequence: 0);
         await BeginPointAsync(node, "orders-0: a transaction is open since offset 1");
         PointId before = RestorePoint.ReadLatest(_store, owner: 1, default)!.Id;
+        if (unlistedEnd is { } end)
+        {
+            RemoteRange unlisted = new(new KafkaOffset(1), new KafkaOffset(end), orders.View.Epoch, KafkaOffset.Zero);
+            Assert.True(_store.TryCreate(StoreKeys.Range(orders.Id, unlisted), new byte[1], default));
+        }
 
         await orders.DeleteRecordsAsync(new KafkaOffset(2));
 
         RestorePoint next = await Eventually.GetAsync(
             () => Task.FromResult(RestorePoint.ReadLatest(_store, owner: 1, default)!), point => point.Id != before);
         Assert.Equal((before.Attempt + 2, 2), (next.Id.Attempt, next.Find(orders.Id)!.Start));
-    }
-
-    [Theory]
-    [InlineData(2, 1, 0)]
-    [InlineData(3, 2, 2)]
-    public async Task A_point_counts_an_unlisted_upload_of_deleted_records_only_if_the_next_upload_will_not_replace_it(
-        long uploadEnd, int attempts, long start)
-    {
-        await using NodeFixture node = await StartWithAsync(Options);
-        Partition orders = await CreateAsync(node);
-        await AppendInTransactionAsync(node, orders, producer: 1, sequence: 0);
-        await BeginPointAsync(node, "orders-0: a transaction is open since offset 1");
-        PointId before = RestorePoint.ReadLatest(_store, owner: 1, default)!.Id;
-        await node.AppendAsync(orders, "kept");
-        RemoteRange unlisted = new(new KafkaOffset(1), new KafkaOffset(uploadEnd), orders.View.Epoch, KafkaOffset.Zero);
-        Assert.True(_store.TryCreate(StoreKeys.Range(orders.Id, unlisted), new byte[1], default));
-
-        await orders.DeleteRecordsAsync(new KafkaOffset(2));
-
-        RestorePoint next = await Eventually.GetAsync(
-            () => Task.FromResult(RestorePoint.ReadLatest(_store, owner: 1, default)!), point => point.Id != before);
-        Assert.Equal((before.Attempt + attempts, start), (next.Id.Attempt, next.Find(orders.Id)!.Start));
     }
 
     [Fact]

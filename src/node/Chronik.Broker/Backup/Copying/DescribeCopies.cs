@@ -32,7 +32,7 @@ internal sealed record CopiesDescribed(IReadOnlyList<CopyDescribed> Copies) : IR
 
 /// <summary>One partition, as its leader sees it. The fields that may be null come only from nodes that know level 7.</summary>
 /// <remarks>LogStart &lt;= LocalStart &lt;= End, and LogStart &lt;= CopiedTo &lt;= End.</remarks>
-/// <param name="CopiedTo">Where the ranges of the log end.</param>
+/// <param name="CopiedTo">Where the ranges of the log end, or the log's start if that is later.</param>
 /// <param name="End">The high watermark.</param>
 /// <param name="Gaps">The offsets between the ranges, whose records an earlier restore has lacked.</param>
 internal sealed record CopyDescribed(
@@ -43,6 +43,9 @@ internal sealed record CopyDescribed(
 
     /// <summary>Where the first open transaction begins. Later records are copied only after it has ended.</summary>
     public long? StableEnd { get; init; }
+
+    /// <summary>The end of the last upload that the log has recorded. Null also from nodes that know no level above 7.</summary>
+    public long? ListedTo { get; init; }
 
     /// <summary>Where a restore would begin.</summary>
     public long? StoredStart { get; init; }

@@ -133,6 +133,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
             gaps, IsWhole(state, view), MeasureLag(backup, view).Age.TotalSeconds)
         {
             StableEnd = view.LastStableOffset.Value,
+            ListedTo = view.Remote.End.Value,
             StoredStart = isStartStored ? view.LogStartOffset.Value : state.StoredStart.Value,
             PositionsAge = PositionsAgeOf(backup, view)?.TotalSeconds,
             LostObjects = state.LostRanges.Count,

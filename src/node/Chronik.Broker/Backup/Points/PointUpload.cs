@@ -79,8 +79,9 @@ internal sealed class PointUpload(
         if (records.From >= records.To || answer.LogStart <= records.From) return true;
         RangeSequence stored = PartitionObjects.List(context.Store, records.Id, cancellation).Ranges;
         List<RemoteRange> ranges = RemoteRanges.ChooseKept([], stored.Where(range => range.Next.Value > records.From));
-        // The log does not list an upload that ends after CopiedTo. The next one begins inside it, and replaces it in a restore.
-        ranges.RemoveAll(range => range.Next.Value > answer.CopiedTo && range is { IsJoined: false, IsRewritten: false });
+        // The log has not recorded an upload that ends after ListedTo. Another one may begin inside it, and replace it in a restore.
+        long listedTo = answer.ListedTo ?? answer.CopiedTo;
+        ranges.RemoveAll(range => range.Next.Value > listedTo && range is { IsJoined: false, IsRewritten: false });
         return RemoteRanges.CountOffsets(ranges, records.From, records.To) == records.To - records.From;
     }
 }
