@@ -47,7 +47,8 @@ internal static class MetricTable
         ["chronik.wal.bound"] = ("tests/Chronik.Server.Tests/Hosting/WalBoundTests.cs", "chronik_wal_bound_bytes"),
         ["chronik.transactions.oldest.age"] = ("tests/Chronik.Server.Tests/Api/LagCauseTests.cs", "chronik_transactions_oldest_age"),
         ["chronik.wal.throttle.time"] = ("tests/Chronik.Unit.Tests/Storage/WalThrottleTests.cs", "chronik.wal.throttle.time"),
-        ["chronik.partition.damage.found"] = ("tests/Chronik.Server.Tests/Cluster/LostSectorTests.cs", "chronik_partition_damage_found_total"),
+        ["chronik.partition.damage.found"] =
+            ("tests/Chronik.Server.Tests/Cluster/LostSectorTests.cs", "chronik_partition_damage_found_total"),
         ["chronik.partition.damaged"] = ("tests/Chronik.Server.Tests/Cluster/LostSectorTests.cs", "chronik_partition_damaged"),
         ["chronik.import.abandoned.partitions"] =
             ("tests/Chronik.Server.Tests/Problems/ImportProblemTests.cs", "chronik_import_abandoned_partitions"),

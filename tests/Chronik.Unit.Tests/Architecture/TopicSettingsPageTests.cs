@@ -51,8 +51,8 @@ public sealed partial class TopicSettingsPageTests
         - An unknown name or an invalid value is refused with `INVALID_CONFIG`. Some features
           [exclude each other](#which-settings-go-together).
 
-        A test writes this page from `TopicConfigTable` and `TopicRules` in [the code](../../src/core/Chronik.Metadata/Configs): change the texts
-        there.
+        A test writes this page from `TopicConfigTable` and `TopicRules` in [the code](../../src/core/Chronik.Metadata/Configs): change
+        the texts there.
 
         {string.Join("\n\n", Sections.Select(one => $"## {one.Title}\n\n{one.Introduction}\n\n{Table(Served.Where(one.Has), "meaning")}"))}
 
