@@ -13,8 +13,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from cluster import Cluster
-from rig.contestants import new_cluster
 from rows.own_disks import CGROUPS, NoLimit, device_of, new_disks
+
+from rig.contestants import new_cluster
 
 SYNC_DELAY_NS = 2_000_000
 WRITES_PER_SECOND = 3000

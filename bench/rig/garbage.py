@@ -6,6 +6,7 @@ import statistics
 from typing import NamedTuple
 
 from brokers import Broker
+
 from rig.common import Report, Table
 
 

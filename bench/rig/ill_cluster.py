@@ -14,6 +14,7 @@ from pathlib import Path
 from brokers import CACHE, kafka_nodes
 from cluster import NODES, Cluster, chronik_nodes
 from links import Network
+
 from rig.illnesses import Illness, Patient, compile_ill_disk
 from rig.questions import Connection, Partition
 

@@ -6,8 +6,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from brokers import OURS
-from rig.common import Table
 from secure import certificate
+
+from rig.common import Table
 
 SECONDS = 2
 BLOCK_BYTES = 96 << 10  # About one request of the row produce6.

@@ -16,11 +16,20 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from brokers import OURS, Broker, chronik
-from rig.aged_store import KINDS, UPLOADS_A_DAY, Bucket, History, Range, Server, value_at
+from rig.aged_store import (
+    KINDS,
+    UPLOADS_A_DAY,
+    Bucket,
+    History,
+    Range,
+    Server,
+    value_at,
+)
 from rig.common import Table, progress
+from store import until
+
 from rows.distant import CHART_HEAP_BYTES, PASSWORD, USER, Stopwatch, run
 from rows.restore import lose
-from store import until
 
 ROWS = ["aged"]
 TOPIC = "aged"

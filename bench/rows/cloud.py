@@ -24,6 +24,7 @@ from rig import garbage
 from rig.cloud_disks import SYNC_DELAY_NS, CloudDisks
 from rig.common import Goal, Report, Table, progress
 from rig.contestants import names
+
 from rows.own_disks import NoLimit
 
 ROWS = ["cloud-disk", "cloud-cluster", "cloud-restart"]

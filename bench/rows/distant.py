@@ -17,8 +17,9 @@ from typing import Self
 from brokers import OURS, Broker, chronik
 from rig.common import Table, checked_load, progress
 from rig.delay import DelayingProxy
-from rows.restore import BATCH_BYTES, TOPIC_PARTITIONS, lose
 from store import until
+
+from rows.restore import BATCH_BYTES, TOPIC_PARTITIONS, lose
 
 ROWS = ["distant"]
 ROUND_TRIP_SECONDS = 0.05

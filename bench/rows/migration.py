@@ -30,8 +30,9 @@ from rig import mirror_maker
 from rig.common import Goal, Table, checked_load, progress
 from rig.delay import DelayingProxy
 from rig.programs import PATIENCE_SECONDS, POLL_SECONDS, Program, started
-from rows.restore import BATCH_BYTES, TOPIC_PARTITIONS, lose
 from store import metric
+
+from rows.restore import BATCH_BYTES, TOPIC_PARTITIONS, lose
 
 ROWS = ["import", "import-switch"]
 ROUND_TRIP_MS = 20

@@ -26,9 +26,10 @@ from rig.pipelined import (
     produce_failed,
 )
 from rig.questions import batch
+from store import until
+
 from rows.aged import peak_memory
 from rows.distant import CHART_HEAP_BYTES
-from store import until
 
 ROWS = ["replay", "departed"]
 REPLAYED_PARTITIONS = range(20)

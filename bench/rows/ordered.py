@@ -6,6 +6,7 @@ from argparse import Namespace
 from brokers import BASELINE, OURS, in_turn
 from rig.common import Table, progress
 from rig.contestants import new_cluster
+
 from rows.applications import Application, connected, require_program
 
 ROWS = ["ordered"]

@@ -17,6 +17,7 @@ from cluster import NODES, Cluster
 from rig.common import Table, checked_load, progress
 from rig.contestants import new_cluster
 from rig.warm_up import warm_up
+
 from rows.workloads import REQUEST_BYTES
 
 ROWS = ["own-disks"]

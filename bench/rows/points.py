@@ -10,9 +10,10 @@ from concurrent.futures import ThreadPoolExecutor
 from brokers import OURS, Broker
 from cluster import NODES, Cluster, chronik_nodes
 from rig.common import Table, progress
+from store import metric
+
 from rows.applications import connected
 from rows.restore import IDLE_SECONDS, TOPIC_PARTITIONS
-from store import metric
 
 ROWS = ["points"]
 PARTITIONS = 1000

@@ -4,6 +4,7 @@ from argparse import Namespace
 from brokers import OURS, in_turn
 from rig.common import Report, Table, progress
 from rig.contestants import new_cluster
+
 from rows.applications import connected, require_program, warm_up
 
 ROWS = ["sends"]
