@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
@@ -26,6 +27,20 @@ public sealed class RestartTests
         await Eventually.TrueAsync(() => second.Node.Find(visits.Name)?.View.HighWatermark.Value == 12);
         Assert.Equal([0, 2, 4, 6, 8, 10], segments);
         Assert.Equal(segments, SegmentsOf(second.Node.Find(visits.Name)!));
+    }
+
+    [Fact]
+    public async Task The_check_for_damage_goes_on_after_its_actor_has_failed()
+    {
+        PartitionLimits quick = new() { ScrubInterval = TimeSpan.FromMilliseconds(100) };
+        await using NodeFixture node = await NodeFixture.StartAsync(limits: quick);
+        await Eventually.TrueAsync(() => node.Storage.Scrub.Read() is not null);
+        IActorRef scan = await node.Actors.ActorSelection("/user/chronik/partitions/scrubber/scan").ResolveOne(Eventually.Timeout);
+
+        await scan.GracefulStop(Eventually.Timeout, Kill.Instance);
+
+        long lastPass = node.Storage.Scrub.Read()!.BeganMs;
+        await Eventually.TrueAsync(() => node.Storage.Scrub.Read()?.BeganMs > lastPass);
     }
 
     [Fact]

@@ -146,7 +146,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         if (_node.Storage.Damage is { } damage)
             _logger.Error("this node's disk is damaged ({0}): other nodes fill its replicas again, and the damaged files are kept", damage);
         foreach (ReplicaAssigned assigned in _replicas.Assigned.Values) Start(assigned);
-        Context.ActorOf(ScrubberActor.Props(_node, _partitions), "scrubber");
+        Context.ActorOf(ScrubberActor.Supervised(_node, _partitions), "scrubber");
         _compactor = new Compactor(_node, _partitions, Context.System);
         if (_node.StandsAlone && !_replicas.Assigned.ContainsKey(PartitionId.Metadata))
             Assign([new ReplicaAssigned(PartitionId.Metadata, new TopicPartition(TopicNames.ClusterMetadata, 0), [_node.Self])]);

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Akka.Pattern;
 using Chronik.Model;
 using Chronik.Replication;
 using Chronik.Storage;
@@ -44,6 +45,10 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
 
     public static Props Props(NodeContext node, LocalPartitions partitions) =>
         Akka.Actor.Props.Create(() => new ScrubberActor(node, partitions)).WithDispatcher(SnapshotActor.Dispatcher);
+
+    /// <summary>A parent that starts the scrubber again after a failure. <see cref="PartitionsActor"/> would stop it for good.</summary>
+    public static Props Supervised(NodeContext node, LocalPartitions partitions) => BackoffSupervisor.Props(Backoff.OnStop(
+        Props(node, partitions), "scan", TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), randomFactor: 0, maxNrOfRetries: -1));
 
     /// <summary>The time until the next pass. The clock may have been set back.</summary>
     private TimeSpan Rest
