@@ -25,6 +25,7 @@ internal enum ReplicaFault
     DeliverWithoutLease, // A leader that may have been replaced delivers records to share groups.
     AcceptBeforeCommit, // Members of share groups get their answer before it is committed.
     ArchiveAtOnce, // A record that a share group's member gives back is never delivered again.
+    CountUnsent, // A delivery counts although its response has not left the node.
     BeginAgain, // A share group that is told to begin again forgets its progress.
     AppendAnywhere, // A change of the schema registry is appended after changes that its decision has not seen.
     IgnoreProposedVersions, // A leader judges versions by the committed records alone.
@@ -48,6 +49,7 @@ internal enum ReplicaFault
     DiscardReplaced, // Records that the leader's log replaces are not set aside.
     IgnoreLeadersTimeout, // A voter refuses other candidates only for its own election timeout, even if its leader's is longer.
     TransferWithoutLocks, // A leader hands over before the log has the newest locks of share groups.
+    ProposeSharesLate, // The changes of share groups wait before they are proposed, so an ordered queue crawls.
     ForgetLocks, // A new leader delivers the records that members hold.
     KeepLocksForever, // The locks that a new leader finds in the log never end.
     ForgetKeys, // A new leader does not learn the keys of the records that were delivered before.

@@ -59,6 +59,21 @@ public sealed class InheritedLockTests : DeliveryRig, IShareReader
     }
 
     [Fact]
+    public void A_delivery_that_an_earlier_leader_may_not_have_sent_is_not_the_last()
+    {
+        for (int delivery = 1; delivery <= Terms.MaxDeliveries + 1; delivery++)
+        {
+            Assert.Equal(delivery, Acquire(Worker));
+            Restart();
+            Assert.Null(Acquire(Rival));
+            Pass(61);
+            _replica.TaskDue(ReplicaTask.ExpireShares);
+        }
+
+        Assert.Equal(new ShareCounts(0, Retrying: 1, 0, default), Counts);
+    }
+
+    [Fact]
     public void The_records_of_Kafkas_clients_are_free_at_the_next_leader()
     {
         Acquire(Worker with { KeepsLocks = false });

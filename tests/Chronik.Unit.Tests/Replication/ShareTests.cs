@@ -39,6 +39,28 @@ public sealed class ShareTests
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_delivery_that_was_not_sent_does_not_count(bool isMemberGone)
+    {
+        FoundBatch[] found = [new(At(0), At(1), HasRecords: true)];
+        for (int i = 0; i <= _locks.Terms.MaxDeliveries; i++) Assert.Equal(1, DeliverAndTakeBack(isSent: false));
+        Assert.Equal(1, DeliverAndTakeBack(isSent: true));
+        Assert.Equal(2, DeliverAndTakeBack(isSent: false));
+        Assert.Equal(2, DeliverAndTakeBack(isSent: true));
+
+        int DeliverAndTakeBack(bool isSent)
+        {
+            PendingResponse response = new();
+            ShareRange range = _locks.Acquire(One, found, maxRecords: 1, isExact: true, nowMs: 0, order: null, response).Single();
+            if (isSent) response.MarkSent();
+            if (isMemberGone) _locks.Release(One);
+            else _locks.Expire(_locks.Terms.LockMs);
+            return range.Deliveries;
+        }
+    }
+
     [Fact]
     public void Entries_and_checkpoints_keep_the_state()
     {

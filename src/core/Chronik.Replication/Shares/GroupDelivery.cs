@@ -74,7 +74,8 @@ internal sealed class GroupDelivery(GroupContext group, StateMachine machine, st
     {
         IReadOnlyList<FoundBatch> found =
             group.Has(ReplicaFault.IgnoreRemovedKeys) ? [.. request.Found.Select(batch => batch with { IsHidden = true })] : request.Found;
-        return Locks.Acquire(request.Member, found, request.Most, request.IsExact, nowMs, _order);
+        PendingResponse? response = group.Has(ReplicaFault.CountUnsent) ? null : request.Response;
+        return Locks.Acquire(request.Member, found, request.Most, request.IsExact, nowMs, _order, response);
     }
 
     /// <summary>With order, the records pause: their handlers may still run, and a member that lives can claim them again.</summary>

@@ -21,6 +21,9 @@ internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next)
     /// <summary>Null if no member holds these records.</summary>
     public ShareMember? Holder { get; init; }
 
+    /// <summary>Carries the records to their holder; null if the holder has answered for them.</summary>
+    public PendingResponse? Response { get; init; }
+
     /// <summary>When the holder's lock ends; without a holder, when the pause does. 0 for neither.</summary>
     public long LockedUntilMs { get; init; }
 
@@ -57,10 +60,10 @@ internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next)
         return Holder is null || IsInherited || Holder.Id == member.Id;
     }
 
-    public LockedRange Lock(ShareMember member, long untilMs)
+    public LockedRange Lock(ShareMember member, long untilMs, PendingResponse? response = null)
     {
         bool isNewToLog = Holder is null && member.KeepsLocks;
-        return this with { Holder = member, LockedUntilMs = untilMs, IsUnwritten = IsUnwritten || isNewToLog };
+        return this with { Holder = member, Response = response, LockedUntilMs = untilMs, IsUnwritten = IsUnwritten || isNewToLog };
     }
 
     public LockedRange Finish() => new(First, Next) { IsFinished = true, IsUnwritten = true };
@@ -77,7 +80,17 @@ internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next)
     /// <param name="failedAtMs">When the pause begins; null for none.</param>
     public LockedRange GiveBack(ShareTerms terms, long? failedAtMs, string? exception = null) => Deliveries >= terms.MaxDeliveries
         ? Fail(terms, ShareDeath.Exhausted, exception)
-        : Pause(terms, failedAtMs) with { Holder = null, IsUnwritten = true };
+        : Unlock(terms, failedAtMs);
+
+    /// <summary>
+    /// Takes the records from a holder that has not answered. A delivery that was not sent does not count. This leader cannot know whether
+    /// an earlier leader has sent its delivery, so that one is never the last.
+    /// </summary>
+    public LockedRange TakeBack(ShareTerms terms, long? failedAtMs)
+    {
+        if (Response is { IsSent: false }) return Return();
+        return IsInherited ? Unlock(terms, failedAtMs) : GiveBack(terms, failedAtMs);
+    }
 
     /// <summary>Starts the backoff before the next delivery, if the group has one.</summary>
     public LockedRange Pause(ShareTerms terms, long? fromMs)
@@ -86,4 +99,7 @@ internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next)
         long pauseMs = terms.PauseAfter(Deliveries);
         return this with { LockedUntilMs = pauseMs > 0 ? fromMs.Value + pauseMs : 0 };
     }
+
+    private LockedRange Unlock(ShareTerms terms, long? failedAtMs) =>
+        Pause(terms, failedAtMs) with { Holder = null, Response = null, IsUnwritten = true };
 }

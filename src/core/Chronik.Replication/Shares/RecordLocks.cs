@@ -127,9 +127,11 @@ internal sealed class RecordLocks
     /// <param name="isExact">True if the member must not get more than that.</param>
     /// <param name="nowMs">The time.</param>
     /// <param name="order">Decides whose turn it is, and learns the keys in the batches; null for a group without order.</param>
+    /// <param name="response">Carries the records to the member; null if the delivery counts at once.</param>
     /// <returns>The records, with the number of their deliveries.</returns>
     public IReadOnlyList<ShareRange> Acquire(
-        ShareMember member, IReadOnlyList<FoundBatch> found, int maxRecords, bool isExact, long nowMs, KeyOrder? order = null)
+        ShareMember member, IReadOnlyList<FoundBatch> found, int maxRecords, bool isExact, long nowMs, KeyOrder? order = null,
+        PendingResponse? response = null)
     {
         RecordChoice choice = new(Terms, maxRecords, isExact, order);
         long inFlight = InFlight;
@@ -148,7 +150,7 @@ internal sealed class RecordLocks
         {
             if (!part.IsFree) return part;
             if (range.IsFinished) return part.Finish();
-            return part.Lock(member, nowMs + Terms.LockMs) with { Deliveries = range.Deliveries };
+            return part.Lock(member, nowMs + Terms.LockMs, response) with { Deliveries = range.Deliveries };
         });
         taken.RemoveAll(range => range.IsFinished);
         return taken;
@@ -181,13 +183,13 @@ internal sealed class RecordLocks
     /// <summary>Takes all records back from a member.</summary>
     /// <param name="pauseFromMs">When their pause begins; null for none.</param>
     public void Release(ShareMember member, long? pauseFromMs = null) =>
-        Change(part => part.Holder == member ? part.GiveBack(Terms, pauseFromMs) : part);
+        Change(part => part.Holder == member ? part.TakeBack(Terms, pauseFromMs) : part);
 
     /// <summary>Takes records back whose lock is over, and frees those whose pause is.</summary>
     public void Expire(long nowMs) => Change(part =>
     {
         if (part.LockedUntilMs > nowMs) return part;
-        return part.Holder is null ? part with { LockedUntilMs = 0 } : part.GiveBack(Terms, nowMs);
+        return part.Holder is null ? part with { LockedUntilMs = 0 } : part.TakeBack(Terms, nowMs);
     });
 
     /// <summary>The log has no times. So a new leader begins each pause again, which is late but never early.</summary>

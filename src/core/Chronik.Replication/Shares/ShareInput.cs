@@ -54,6 +54,9 @@ public sealed record AcquireShares(
     /// <summary>The group's settings. The offer may be from an earlier term, and a new leader must know whether to keep order.</summary>
     internal ShareTerms? Terms { get; init; }
 
+    /// <summary>Carries the records to the member; null if the delivery counts at once.</summary>
+    internal PendingResponse? Response { get; init; }
+
     public override void Refuse(KafkaError error) => Answer(null);
 }
 

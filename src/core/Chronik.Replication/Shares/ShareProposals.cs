@@ -18,6 +18,8 @@ internal sealed class ShareProposals(GroupContext group, Leadership leadership, 
     private bool _isLockDelayRunning;
     private bool _hasProposedInDelay;
 
+    private TimeSpan PlantedDelay => group.Has(ReplicaFault.ProposeSharesLate) ? 100 * LockDelay : TimeSpan.Zero;
+
     public void Add(ShareChange change) => _coordinatorChanges.Add(change);
 
     public void Add(GroupDelivery changed)
@@ -49,7 +51,7 @@ internal sealed class ShareProposals(GroupContext group, Leadership leadership, 
     {
         if (_isScheduled || _awaitsTransfer) return;
         _isScheduled = true;
-        group.Effects.Schedule(ReplicaTask.ProposeShares);
+        group.Effects.Schedule(ReplicaTask.ProposeShares, PlantedDelay);
     }
 
     public void OnLockDelayOver()
@@ -112,7 +114,7 @@ internal sealed class ShareProposals(GroupContext group, Leadership leadership, 
     {
         _isLockDelayRunning = true;
         _hasProposedInDelay = false;
-        group.Effects.Schedule(ReplicaTask.ProposeLocks, LockDelay);
+        group.Effects.Schedule(ReplicaTask.ProposeLocks, LockDelay + PlantedDelay);
     }
 
     private void AnswerCommitted()
