@@ -58,7 +58,7 @@ internal sealed class GatewayHost : IAsyncDisposable
     public static async Task<GatewayHost> StartAsync(
         GatewayLimits? limits = null, bool onDisk = false, Action<IServiceCollection>? configure = null,
         Action<ConnectionContext>? connected = null, GatewaySettings? settings = null, SlowActors? slowly = null,
-        Func<FakeNode, AccessControl>? access = null, TimeProvider? time = null)
+        Func<FakeNode, AccessControl>? access = null, TimeProvider? time = null, Func<AnsweredRequest, bool>? answered = null)
     {
         string? folder = onDisk ? Directory.CreateTempSubdirectory("chronik-gateway-").FullName : null;
         IDisk disk = onDisk ? new FileDisk() : new MemoryDisk();
@@ -69,7 +69,7 @@ internal sealed class GatewayHost : IAsyncDisposable
         FakeNode node = new(system, buffers, disk, folder ?? "/data");
         settings ??= new GatewaySettings { Limits = limits ?? new GatewayLimits() };
         time ??= TimeProvider.System;
-        GatewayServices services = new(node, settings, buffers, system.Scheduler, metrics, log, time);
+        GatewayServices services = new(node, settings, buffers, system.Scheduler, metrics, log, time) { Answered = answered };
         if (access is not null)
         {
             services = new GatewayServices(node, settings, buffers, system.Scheduler, metrics, log, time)
@@ -107,8 +107,8 @@ internal sealed class GatewayHost : IAsyncDisposable
     public Task<KafkaClient> ConnectAsync() => KafkaClient.ConnectAsync(Endpoint);
 
     public Task UntilMemoryIsFree() => Eventually.GetAsync(
-        () => Task.FromResult((Requests: Services.RequestBytesInUse, Buffers: Buffers.LentBytes)),
-        bytes => bytes is { Requests: 0, Buffers: 0 });
+        () => Task.FromResult((Requests: Services.RequestBytesInUse, Answers: Services.AnswerBytesInUse, Buffers: Buffers.LentBytes)),
+        bytes => bytes is { Requests: 0, Answers: 0, Buffers: 0 });
 
     public async ValueTask DisposeAsync()
     {

@@ -160,6 +160,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Shell is >= ShellFault.NotePositionsLast and <= ShellFault.AnnounceEarly ? RunKind.Points
         : Store != BackupFault.None || Shell is >= ShellFault.DeleteEarly and <= ShellFault.PositionBeforeCopy ? RunKind.Positions
         : Replica is ReplicaFault.DeliverHeld or ReplicaFault.DeliverWithoutLease or ReplicaFault.AcceptBeforeCommit ? RunKind.Share
+        : Replica == ReplicaFault.CountUnsent ? RunKind.Dispatch
         : Replica is ReplicaFault.ForgetLocks or ReplicaFault.KeepLocksForever ? RunKind.Share
         : Replica is >= ReplicaFault.ForgetKeys and <= ReplicaFault.FreeKeysSilently ? RunKind.Ordered
         : Coordinator != GroupFault.None || Replica is ReplicaFault.ArchiveAtOnce or ReplicaFault.BeginAgain ? RunKind.Groups

@@ -12,14 +12,15 @@ namespace Chronik.Simulation;
 
 /// <summary>
 /// A share group that reads every partition. Its members accept, reject, give back, keep records for too long, or are gone; at the end they
-/// accept everything that is left. Every second member takes its locks to the next leader.
+/// accept everything that is left. Every second member takes its locks to the next leader. In runs with shortages or the
+/// dispatcher, some responses never leave their node.
 /// </summary>
 internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
 {
     public const string GroupId = "shared";
 
     private const int Members = 4;
-    private const int OrderedRecordsInTime = 30;
+    private const long FetchEvery = 50_000 / Members;
 
     /// <summary>Begins the group in a run without a coordinator.</summary>
     public static readonly CoordinatorOrder Beginning = new(GroupId, ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, _ => { });
@@ -62,7 +63,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
         {
             if (target.Topic != Topics.Data) _letters[source].Arrives(target, batch);
         };
-        sim.Repeat(_random, 50_000 / Members, () => false, FetchAnywhere);
+        sim.Repeat(_random, FetchEvery, () => false, FetchAnywhere);
     }
 
     public void Stop() => _stopped = true;
@@ -127,8 +128,16 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
         return true;
     }
 
-    /// <summary>A key's records take one commit each, so with order a deadline is for some of the records, not for any number.</summary>
-    private long LeftAfterDeadline(long open) => _terms.OrdersByKey ? Math.Max(0, open - OrderedRecordsInTime) : 0;
+    /// <summary>A key's records take one commit each. So with order, a deadline is for the commits that fit into half of it.</summary>
+    private long LeftAfterDeadline(long open)
+    {
+        Parameters run = sim.Parameters;
+        long commitMicros = (2 * (run.DelayMax + run.FarDelay)) + run.DiskMax;
+        long fetchMicros = FetchEvery * Partitions.Count;
+        return _terms.OrdersByKey ? Math.Max(0, open - (run.ProgressWithin / 2 / (commitMicros + fetchMicros))) : 0;
+    }
+
+    private bool LosesResponse() => sim.Parameters is { ShortageEvery: > 0 } or { HasDispatcher: true } && !_stopped && _random.Chance(0.3);
 
     /// <summary>The stable records before an offset that are not finished; null without a leader that knows the group.</summary>
     private long? CountOpen(Group group, KafkaOffset end) => sim.Leader(group.Index)?.View is { } view
@@ -158,14 +167,14 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
         _connections++;
         ShareMember member = new($"m{_connections}", _connections) { KeepsLocks = _connections % 2 == 0 };
         if (PickLeader(group) is not { } leader) return;
-        if (sim.Parameters.HasDispatcher) DispatcherOf(leader.Node).Fetch(member, partitions);
+        if (sim.Parameters.HasDispatcher) DispatcherOf(leader.Node).Fetch(member, partitions, mayLackMemory: !_stopped);
         else new Fetch(this, leader, member).Begin();
     }
 
     private NodeDispatcher DispatcherOf(Node node)
     {
         if (!_dispatchers.TryGetValue(node.Services!, out NodeDispatcher? dispatcher))
-            _dispatchers.Add(node.Services!, dispatcher = new NodeDispatcher(node, _terms, _random));
+            _dispatchers.Add(node.Services!, dispatcher = new NodeDispatcher(sim, node, _terms, _random));
         return dispatcher;
     }
 
@@ -235,11 +244,22 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
         public void Acquire(AcquireShares request)
         {
             _checker.Saw(request.Found);
-            Send(request with { Found = _order.Saw(request.Found), Answer = request.Answer + (taken => _taken = taken ?? []) });
+            PendingResponse response = request.Response ?? new();
+            request = request with { Found = _order.Saw(request.Found), Response = response };
+            Send(request with { Answer = request.Answer + (taken => _taken = taken ?? []) });
+            bool isSent = _taken.Count > 0 && !client.LosesResponse();
             _order.Takes(host, _taken);
-            _checker.Takes(host, member, _taken, host.Node.Now + (client._terms.LockMs * 1000L));
+            _checker.Takes(host, member, _taken, host.Node.Now + (client._terms.LockMs * 1000L), isSent);
             _letters.Delivered(_taken);
             if (_taken.Count == 0) return;
+            if (!isSent)
+            {
+                host.Sim.Used.Add(Feature.UnsentDeliveries);
+                if (_random.Chance(0.8)) Later(_random.Between(0, 100_000), Disconnect); // Otherwise the lock expires.
+                return;
+            }
+
+            response.MarkSent();
             long workTime = _random.Between(0, client._stopped ? 10_000 : 3_000_000);
             if (!member.KeepsLocks)
             {
@@ -286,8 +306,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
             if (!client._stopped && _random.Chance(0.2))
             {
                 _checker.EndsRenewed(_taken);
-                _checker.GivesBack(host, member);
-                Send(new ReleaseShares(GroupId, member));
+                Disconnect();
                 return;
             }
 
@@ -295,6 +314,12 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
             bool hasOutput = type == AcknowledgeType.Accept && !client._stopped && host.Sim.Consumer is not null && _random.Chance(0.5);
             if (hasOutput) host.Sim.Consumer!.WriteOutput(output => Later(0, () => Acknowledge(type, output)));
             else Acknowledge(type, output: null);
+        }
+
+        private void Disconnect()
+        {
+            _checker.GivesBack(host, member);
+            Send(new ReleaseShares(GroupId, member));
         }
 
         private void Acknowledge(AcknowledgeType type, LogPlace? output)

@@ -111,7 +111,8 @@ internal sealed class VersionWriters(Simulation sim, SimRandom random) : IWorklo
         long seen = checker.Seen;
         NodeContext node = replica.Node.Services.Context;
         ReadKeyRequest request = new() { Topic = Topics.Events, Key = Keys[key] };
-        ReadKeyResponse read = await KeyReader.ReadAsync(request, replica.Partition, node.Metadata.Image, node.Time);
+        ReadKeyResponse read =
+            await KeyReader.ReadAsync(request, replica.Partition, node.Metadata.Image, node.Time, _ => Task.CompletedTask);
         if (read.ErrorCode != 0) return;
         checker.Read(replica.Node, seen, read.EndOffset);
         _known[key] = read.KeyVersion;

@@ -39,6 +39,9 @@ public ref struct KafkaReader
     /// <summary>Elements of all arrays that were read.</summary>
     public readonly int Elements => _maxElements - _elementsLeft;
 
+    /// <summary>Encoded bytes of all strings that were read.</summary>
+    internal int StringBytes { get; private set; }
+
     /// <summary>Bytes that are left.</summary>
     public readonly int Remaining => _span.Length - _position;
 
@@ -82,6 +85,7 @@ public ref struct KafkaReader
         int length = flexible ? CompactLength(field) : ReadInt16();
         if (length < 0) return length == -1 ? null : throw BadLength(field, length);
         if (length == 0) return "";
+        StringBytes += length;
         try
         {
             return Utf8.GetString(Take(length, field));

@@ -24,20 +24,39 @@ public readonly record struct ResponseChunk(ReadOnlyMemory<byte> Bytes, Records?
 public sealed class KafkaWriter : IDisposable
 {
     private const int FirstBlock = 512;
+    private const int LargestPooledBlock = 1 << 20; // The shared pool would keep several blocks of each size for each processor.
 
     private readonly List<(int At, Records Records)> _records = [];
     private List<ResponseChunk>? _chunks;
     private byte[] _block;
     private int _position;
     private int _recordBytes;
+    private long? _droppedBytes; // Set in a writer that only measures: it reuses a full block.
 
     public KafkaWriter() => _block = ArrayPool<byte>.Shared.Rent(FirstBlock);
+
+    /// <summary>The memory of the writer, without records.</summary>
+    internal int Capacity => _block.Length;
 
     /// <summary>Bytes that were written, with records.</summary>
     public int Length => checked(_position + _recordBytes);
 
     /// <summary>The written data, in order. The list is valid until the next write.</summary>
     public IReadOnlyList<ResponseChunk> Chunks => _chunks ??= MakeChunks();
+
+    /// <summary>The encoded size of a message without records, or of a part of it. Does not keep the bytes in memory.</summary>
+    internal static long Measure(Action<KafkaWriter, short> write, short version)
+    {
+        using KafkaWriter writer = new() { _droppedBytes = 0 };
+        write(writer, version);
+        return writer._droppedBytes.Value + writer._position;
+    }
+
+    /// <summary>Makes room for so many further bytes at once. A block that doubles may need three times their size for a moment.</summary>
+    internal void EnsureRoom(int count)
+    {
+        if (count > _block.Length - _position) Enlarge(count);
+    }
 
     /// <summary>Leaves room for the frame's length.</summary>
     /// <returns>The argument for <see cref="EndFrame"/>.</returns>
@@ -152,15 +171,16 @@ public sealed class KafkaWriter : IDisposable
     public int BeginTag(uint tag)
     {
         WriteUnsignedVarint(tag);
-        return _position;
+        return _position + (int)_droppedBytes.GetValueOrDefault();
     }
 
     /// <summary>Inserts the length in front of the tagged field.</summary>
     public void EndTag(int start)
     {
-        int length = _position - start;
+        int length = _position + (int)_droppedBytes.GetValueOrDefault() - start;
         int prefix = VarintSize((uint)length);
         Grow(prefix);
+        if (_droppedBytes is not null) return;
         _block.AsSpan(start, length).CopyTo(_block.AsSpan(start + prefix));
         PutVarint(_block.AsSpan(start, prefix), (uint)length);
     }
@@ -198,9 +218,7 @@ public sealed class KafkaWriter : IDisposable
     public void Dispose()
     {
         Clear();
-        byte[] block = _block;
-        _block = [];
-        if (block.Length > 0) ArrayPool<byte>.Shared.Return(block);
+        Replace([]);
     }
 
     /// <summary>One byte for every 7 significant bits, rounded up: (32 - leading zeros + 6) / 7. Zero counts as one bit.</summary>
@@ -222,7 +240,7 @@ public sealed class KafkaWriter : IDisposable
     private Span<byte> Grow(int count)
     {
         _chunks = null;
-        if (count > _block.Length - _position) Enlarge(count);
+        EnsureRoom(count);
         Span<byte> grown = _block.AsSpan(_position, count);
         _position += count;
         return grown;
@@ -230,10 +248,23 @@ public sealed class KafkaWriter : IDisposable
 
     private void Enlarge(int count)
     {
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(checked(_position + count), _block.Length * 2));
+        if (_droppedBytes is not null)
+        {
+            _droppedBytes += _position;
+            _position = 0;
+            if (count <= _block.Length) return;
+        }
+
+        int length = Math.Max(checked(_position + count), _block.Length * 2);
+        byte[] larger = length <= LargestPooledBlock ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
         _block.AsSpan(0, _position).CopyTo(larger);
-        if (_block.Length > 0) ArrayPool<byte>.Shared.Return(_block);
-        _block = larger;
+        Replace(larger);
+    }
+
+    private void Replace(byte[] block)
+    {
+        if (_block.Length is > 0 and <= LargestPooledBlock) ArrayPool<byte>.Shared.Return(_block);
+        _block = block;
     }
 
     private List<ResponseChunk> MakeChunks()

@@ -20,9 +20,17 @@ namespace Chronik.Gateway;
 /// slow down a pipelining client. Every other request starts when all earlier ones were answered and sent. This also limits the responses
 /// in memory when a client does not read. One timer serves all deadlines. It is set when there is none, and finds the next deadline when it
 /// fires, so a busy connection does not pay for it.
+/// <para>
+/// Only fetching and sending can block, on a disk. So only these count as steps that may show a stalled node. All other handlers compute,
+/// and a long computation is no stall.
+/// </para>
 /// </remarks>
 internal sealed class ConnectionActor : UntypedActor, IWatchedActor
 {
+    private const int SmallRequestBytes = 64 << 10;
+
+    private static readonly TimeSpan ShortestPoll = TimeSpan.FromMilliseconds(500); // The default of Kafka's clients.
+
     private readonly KafkaConnection _connection;
     private readonly ApiTable _apis;
     private readonly ResponseSender _sender;
@@ -32,6 +40,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
     private readonly List<Request> _sent = [];
     private ITimer? _timer;
     private long _timerDue;
+    private (long Sends, long At)? _lastProgress; // Of the sender, as the checks during a shortage have seen it.
     private int _unsentResponses;
     private bool _lastStartedRunsAlone;
     private bool _inputEnded;
@@ -45,7 +54,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
         _use = new ConnectionUse(connection);
     }
 
-    public string Work => "a client's request";
+    public string Work => "a response to a client";
 
     protected override void PreStart() => _connection.Attach(Self);
 
@@ -61,8 +70,6 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
 
     protected override void OnReceive(object message)
     {
-        using RunningSteps.Step step = _connection.Services.Steps.Begin(this);
-        _connection.Step = step;
         _connection.Quota.BeginWork(); // The time until EndWork counts for the client's request quota.
         try
         {
@@ -72,19 +79,22 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
                     request.HasArrived = true;
                     _waiting.Enqueue(request);
                     break;
-                case Request or SendProgress: // A request comes a second time when it is answered. Advance, below, does the work.
+                case Request or SendProgress: // A request comes again when it has memory, and when it is answered. Advance does the work.
                     break;
                 case TimerFired:
                     _timer?.Dispose();
                     _timer = null;
                     if (!_closing) ExpireOverdue();
                     break;
+                case AnswerMemoryIsShort:
+                    if (!_closing) GiveUpAnswerMemory();
+                    break;
                 case IConnectionWork work:
                     if (!_closing) work.Run();
                     break;
                 case InputEnded ended:
                     _inputEnded = true;
-                    if (ended == InputEnded.Broken || IsNonProduceRunning) Close("the client is gone");
+                    if (ended == InputEnded.Broken || IsNonProduceWaiting) Close("the client is gone");
                     break;
                 case ConnectionAborted:
                     _closing = true;
@@ -100,11 +110,6 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
         {
             Close("the client is gone");
         }
-        catch (AnswerMemoryFullException)
-        {
-            LogNoRoom();
-            Close("no room for the answer");
-        }
         catch (Exception e)
         {
             Log.Failed(_connection.Services.Log, e, _connection.Remote);
@@ -117,9 +122,10 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
         if (_inputEnded && !_sender.InFlight && (_closing || isAllSent)) Context.Stop(Self);
     }
 
-    // A client that has closed its side no longer waits for a long poll or a join. Batches that it has sent are still appended.
-    private bool IsNonProduceRunning =>
-        _running.TryPeek(out Request? first) && first.Key != (short)ApiKey.Produce && !first.IsDone;
+    // A client that has closed its side no longer waits for a long poll, a join or memory. Batches that it has sent are still appended.
+    private bool IsNonProduceWaiting =>
+        (_running.TryPeek(out Request? first) || (_waiting.TryPeek(out first) && first.AnswerMemory.IsWaiting))
+        && first.Key != (short)ApiKey.Produce && !first.IsDone;
 
     private void Advance()
     {
@@ -127,7 +133,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
         {
             StartWaiting();
         }
-        while (SendAnswered() && _waiting.Count > 0);
+        while (SendAnswered() && _waiting.TryPeek(out Request? next) && !next.AnswerMemory.IsWaiting);
     }
 
     private void StartWaiting()
@@ -136,15 +142,15 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
         {
             bool isIdle = _running.Count == 0 && _unsentResponses == 0;
             bool mayOverlap = next.Key == (short)ApiKey.Produce && !_lastStartedRunsAlone;
-            if (!isIdle && !mayOverlap) return;
+            if ((!isIdle && !mayOverlap) || next.AnswerMemory.IsWaiting || !TryStart(next)) return;
             _waiting.Dequeue();
             _lastStartedRunsAlone = next.Key != (short)ApiKey.Produce;
             _running.Enqueue(next);
-            Start(next);
         }
     }
 
-    private void Start(Request request)
+    // Returns false if the request must wait for answer memory.
+    private bool TryStart(Request request)
     {
         ApiHandler? handler = _apis.Find(request.Key);
         try
@@ -157,6 +163,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
             {
                 request.ResponseVersion = request.Version;
                 handler.Handle(request);
+                if (request.StartedAt is null) return false;
             }
             else if (handler is ApiVersionsHandler versions)
             {
@@ -173,11 +180,6 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
             Log.Malformed(_connection.Services.Log, _connection.Remote, request.Key, request.Version, e.Message);
             request.Close("malformed request");
         }
-        catch (AnswerMemoryFullException) when (!request.IsDone)
-        {
-            LogNoRoom();
-            request.Close("no room for the request");
-        }
         catch (Exception e) when (!request.IsDone)
         {
             Log.HandlerFailed(_connection.Services.Log, e, request.Api, request.Version);
@@ -186,6 +188,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
 
         // HandlerReturned records that the handler's call is over, and returns true if the request is done already.
         if (!request.HandlerReturned() && request.Deadline is { } deadline) SetTimerBy(deadline.DueAt);
+        return true;
     }
 
     // Makes sure that the timer fires at this timestamp or earlier.
@@ -215,10 +218,30 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
         if (next < long.MaxValue) SetTimerBy(next);
     }
 
-    private void LogNoRoom()
+    // Other requests wait for answer memory. A client that reads keeps its connection, however long its responses are.
+    private void GiveUpAnswerMemory()
     {
         GatewayServices services = _connection.Services;
-        Log.NoRoom(services.Log, _connection.Remote, services.Limits.MaxAnswerMemory);
+        if (_sender.InFlight)
+        {
+            long sends = _sender.CompletedSends;
+            if (_lastProgress?.Sends != sends) _lastProgress = (sends, services.Time.GetTimestamp());
+            if (services.Time.GetElapsedTime(_lastProgress.Value.At) < services.Limits.AnswerMemoryGrace) return;
+            Log.NotReading(services.Log, _connection.Remote, services.Limits.AnswerMemoryGrace, services.Limits.MaxAnswerMemory);
+            Close("the client does not read while memory is short");
+        }
+        else if (_running.TryPeek(out Request? first) && first is { IsDone: false, AnswerMemory.IsWaiting: false, StartedAt: { } since })
+        {
+            TimeSpan held = services.Time.GetElapsedTime(since);
+            if (held >= ShortestPoll) (first.Operation as ILongPoll)?.StopPolling();
+
+            // A client decides how long a rebalance takes, and these requests have no early answer.
+            bool isLargeJoin = first is { Api: ApiKey.JoinGroup or ApiKey.SyncGroup, AnswerMemory.Bytes: > SmallRequestBytes };
+            TimeSpan limit = services.Limits.RequestMemoryPatience;
+            if (!isLargeJoin || held <= limit) return;
+            Log.LongJoin(services.Log, _connection.Remote, first.Api, limit, services.Limits.MaxAnswerMemory);
+            Close("a large request waits for a rebalance while memory is short");
+        }
     }
 
     // Returns true when everything was sent, so that the next request may start.
@@ -253,6 +276,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
 
         try
         {
+            using RunningSteps.Step step = _connection.Services.Steps.Begin(this);
             _sender.Pump(_sent);
         }
         finally
@@ -260,6 +284,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
             foreach (Request request in _sent)
             {
                 _unsentResponses--;
+                request.Acquired?.MarkSent();
                 request.RecordMetrics(_use);
                 request.Release();
             }

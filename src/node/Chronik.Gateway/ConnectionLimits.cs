@@ -3,6 +3,7 @@ using Chronik.Gateway.Access;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Security;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Chronik.Gateway;
 
@@ -12,6 +13,10 @@ namespace Chronik.Gateway;
 /// <param name="openFiles">The process's limit of open files, for messages.</param>
 internal sealed class ConnectionLimits(GatewayServices services, Func<int>? files, int openFiles)
 {
+    // The objects and buffers of a connection that waits. Measured; its requests and answers have their own accounts.
+    private const int PlainBytes = 16 << 10;
+    private const int TlsBytes = 56 << 10;
+
     /// <summary>A refused connection is closed after this time at the latest, because it needs a file descriptor until then.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 
@@ -19,6 +24,7 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, int> _openByHost = []; // The number of open connections.
+    private long _openBytes;
     private bool _hasWarnedFull; // True after the warning, until there is room again.
     private long? _warnedAt; // Of the last warning about a single address.
 
@@ -29,7 +35,26 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
     /// <param name="open">The open connections of the node, with this one.</param>
     public Admission Enter(ConnectionContext connection, long open)
     {
-        if (IsFull(connection, open)) return Admission.Refused(TimeSpan.Zero);
+        int bytes = connection.Features.Get<ITlsConnectionFeature>() is null ? PlainBytes : TlsBytes;
+        bool hasMemory = Interlocked.Add(ref _openBytes, bytes) <= services.Limits.ConnectionMemory
+            || connection.Features.Get<InProcess>() is not null;
+        return (IsFull(connection, open, hasMemory) ? Admission.Refused(TimeSpan.Zero) : CountAddress(connection)) with { Bytes = bytes };
+    }
+
+    /// <summary>The connection has ended.</summary>
+    public void Leave(in Admission admission)
+    {
+        Interlocked.Add(ref _openBytes, -admission.Bytes);
+        if (admission.Host is not { } host) return;
+        lock (_lock)
+        {
+            if (_openByHost[host] == 1) _openByHost.Remove(host);
+            else _openByHost[host]--;
+        }
+    }
+
+    private Admission CountAddress(ConnectionContext connection)
+    {
         if (IsExempt(connection) || connection.RemoteEndPoint is not IPEndPoint { Address: { } address }) return Admission.Unlimited;
         string host = Client.HostOf(address.GetAddressBytes());
         int max = Settings.MaxOf(host);
@@ -49,27 +74,17 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
         return Admission.Refused(TimeSpan.Zero);
     }
 
-    /// <summary>The connection has ended.</summary>
-    public void Leave(in Admission admission)
-    {
-        if (admission.Host is not { } host) return;
-        lock (_lock)
-        {
-            if (_openByHost[host] == 1) _openByHost.Remove(host);
-            else _openByHost[host]--;
-        }
-    }
-
     private bool IsExempt(ConnectionContext connection) => connection.Features.Get<InProcess>() is not null
         || (Settings.ExemptListener is { } exempt && connection.Features.Get<ListenerInfo>()?.Name == exempt);
 
     /// <summary>Whether the node has more connections than its lowest limit allows. Logs a warning when that begins.</summary>
-    private bool IsFull(ConnectionContext connection, long open)
+    private bool IsFull(ConnectionContext connection, long open, bool hasMemory)
     {
         int max = services.Limits.MaxConnections;
         Bound lowest = new(GatewayLimits.MaxConnectionsKey, max, max);
         if (files?.Invoke() is { } maxByFiles && maxByFiles < lowest.Max) lowest = new("ulimit -n", maxByFiles, openFiles);
         if (Settings.Max < lowest.Max && !IsExempt(connection)) lowest = new("max.connections", Settings.Max, Settings.Max);
+        if (!hasMemory && open <= lowest.Max) lowest = new("a quarter of the heap", (int)open - 1, services.Limits.ConnectionMemory);
         if (open <= lowest.Max)
         {
             if (_hasWarnedFull) Volatile.Write(ref _hasWarnedFull, false);
@@ -94,7 +109,7 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
     }
 
     /// <summary>The setting <paramref name="Key"/> = <paramref name="Limit"/> allows <paramref name="Max"/> connections.</summary>
-    private readonly record struct Bound(string Key, int Max, int Limit);
+    private readonly record struct Bound(string Key, int Max, long Limit);
 }
 
 /// <summary>The decision about a new connection.</summary>
@@ -104,6 +119,9 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
 internal readonly record struct Admission(bool IsServed, TimeSpan Wait, string? Host)
 {
     public static readonly Admission Unlimited = new(IsServed: true, TimeSpan.Zero, Host: null);
+
+    /// <summary>The memory that the connection counts for.</summary>
+    public int Bytes { get; init; }
 
     public static Admission Refused(TimeSpan wait) => new(IsServed: false, wait, Host: null);
 }

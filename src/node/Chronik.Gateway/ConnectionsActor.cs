@@ -14,6 +14,8 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
 {
     private const double LongestSweepSeconds = 15;
 
+    private static readonly TimeSpan ShortageCheckInterval = TimeSpan.FromMilliseconds(500);
+
     // Thousands of leaders change within a second or two. Their clients should not lose a connection for each.
     private static readonly TimeSpan StrandedDelay = TimeSpan.FromMilliseconds(200);
 
@@ -34,6 +36,7 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
 
         // Checks at least twice within the shorter of the two timeouts.
         Timers.StartPeriodicTimer(Sweep.Instance, Sweep.Instance, TimeSpan.FromSeconds(Math.Min(LongestSweepSeconds, timeout / 2)));
+        Timers.StartPeriodicTimer(CheckShortage.Instance, CheckShortage.Instance, ShortageCheckInterval);
         _services.Node.StrandedRequests?.Found += OnStrandedRequests;
     }
 
@@ -56,6 +59,10 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
             case Sweep:
                 CloseIdleAndSlow();
                 break;
+            case CheckShortage:
+                if (!_services.AnswerMemory.HasWaiters) break;
+                foreach (KafkaConnection open in _open.Values.Where(open => !open.Gate.IsEmpty)) open.Post(AnswerMemoryIsShort.Instance);
+                break;
             case RequestsStranded:
                 if (!Timers.IsTimerActive(CloseWaiting.Instance))
                     Timers.StartSingleTimer(CloseWaiting.Instance, CloseWaiting.Instance, StrandedDelay);
@@ -75,7 +82,6 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
     {
         GatewayLimits limits = _services.Limits;
         bool isMemoryShort = _services.RequestMemory.HasWaiters;
-        _services.AnswerMemory.CloseOverdueHolders(); // If memory for answers is short, closes the connections that have held it too long.
         foreach (KafkaConnection open in _open.Values)
         {
             if (open.IdleTime > limits.MaxIdle) open.CloseIdle();
@@ -99,6 +105,11 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
     private sealed class CloseWaiting
     {
         public static readonly CloseWaiting Instance = new();
+    }
+
+    private sealed class CheckShortage
+    {
+        public static readonly CheckShortage Instance = new();
     }
 
     private sealed class Sweep

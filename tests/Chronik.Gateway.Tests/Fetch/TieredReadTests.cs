@@ -114,7 +114,7 @@ public sealed class TieredReadTests : IDisposable
         BatchCache cache = new(Find(host, 0), host.Services.ShareDispatchers.Memory);
         for (KafkaOffset from = KafkaOffset.Zero; from.Value < 20; from += 1)
         {
-            FoundBatches found = await cache.ReadAsync(_reader, from, 1 << 20, maxRecords: 1, readsCommitted: true);
+            FoundBatches found = await cache.ReadAsync(_reader, Shortage.None(), from, 1 << 20, maxRecords: 1, readsCommitted: true);
             Assert.Equal([new FoundBatch(from, from + 1, HasRecords: true)], found.Found);
         }
     }
@@ -130,7 +130,8 @@ public sealed class TieredReadTests : IDisposable
         host.Node.Show("t", view => view with { Remote = RemoteLog.Empty });
         Assert.Empty((await ReadAsync(_reader)).Found);
 
-        ValueTask<FoundBatches> ReadAsync(RemoteReader? store) => cache.ReadAsync(store, second.First, 1 << 20, 1, readsCommitted: true);
+        ValueTask<FoundBatches> ReadAsync(RemoteReader? store) =>
+            cache.ReadAsync(store, Shortage.None(), second.First, 1 << 20, 1, readsCommitted: true);
     }
 
     private static Partition Find(GatewayHost host, int index) => host.Node.Find(new TopicPartition("t", index))!;

@@ -2,45 +2,104 @@ using Chronik.Gateway.Memory;
 
 namespace Chronik.Gateway.Tests;
 
+/// <summary>The shared part has 8,000 bytes, of which a lease leaves up to 1,000 for smaller ones.</summary>
 public sealed class MemoryBudgetTests
 {
+    private readonly MemoryBudget _budget = new(limit: 12_000, reserve: 4_000);
+
     [Fact]
-    public async Task Waiting_requests_get_released_memory_in_order()
+    public void Large_leases_leave_room_for_small_ones()
     {
-        MemoryBudget budget = new(limit: 150, reserve: 50);
-        Assert.True(budget.TryTake(100));
-        Task<MemoryLease> reserve = budget.TakeAsync(10, 50, default).AsTask();
-        Assert.Equal(new MemoryLease(50, IsReserve: true), await reserve);
-        Task<MemoryLease> first = budget.TakeAsync(60, 60, default).AsTask();
-        Task<MemoryLease> second = budget.TakeAsync(30, 30, default).AsTask();
-        Assert.True(budget.HasWaiters);
-        Assert.False(budget.TryTake(1));
-        budget.Return(new MemoryLease(30, IsReserve: false));
-        Assert.False(first.IsCompleted || second.IsCompleted);
-        budget.Return(new MemoryLease(40, IsReserve: false));
-        Assert.Equal(new MemoryLease(60, IsReserve: false), await first);
-        budget.Return(await reserve);
-        Assert.Equal(new MemoryLease(30, IsReserve: true), await second);
-        Assert.Equal(120, budget.InUse);
-        Assert.False(budget.HasWaiters);
+        Take(7_000);
+        Assert.False(_budget.NewLease().TryGrowTo(100));
+        Take(10);
+        Assert.Equal(7_010, _budget.InUse);
     }
 
     [Fact]
-    public async Task A_cancelled_request_takes_no_memory_and_lets_the_next_one_continue()
+    public async Task The_smallest_waiter_gets_the_shared_part_and_the_oldest_gets_the_reserve()
     {
-        MemoryBudget budget = new(limit: 150, reserve: 50);
-        Assert.True(budget.TryTake(60));
-        MemoryLease reserve = await budget.TakeAsync(100, 50, default);
-        using CancellationTokenSource cancellation = new();
-        Task<MemoryLease> large = budget.TakeAsync(90, 90, cancellation.Token).AsTask();
-        Task<MemoryLease> small = budget.TakeAsync(40, 40, default).AsTask();
-        Assert.False(small.IsCompleted);
-        await cancellation.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => large);
-        Assert.Equal(new MemoryLease(40, IsReserve: false), await small);
-        budget.Return(reserve);
-        budget.Return(await small);
-        budget.Return(new MemoryLease(60, IsReserve: false));
-        Assert.Equal(0, budget.InUse);
+        MemoryLease full = Take(7_000);
+        MemoryLease reserve = await TakeReserveAsync();
+        Task<bool> oldest = _budget.NewLease().GrowToAsync(6_000);
+        Task<bool> large = _budget.NewLease().GrowToAsync(3_000);
+        Task<bool> small = _budget.NewLease().GrowToAsync(500);
+        full.Resize(6_000);
+        Assert.Equal((false, false, true), (oldest.IsCompleted, large.IsCompleted, small.IsCompleted));
+        reserve.Dispose();
+        Assert.Equal((true, false), (oldest.IsCompleted, large.IsCompleted));
+    }
+
+    [Fact]
+    public async Task A_lease_does_not_overtake_a_waiter_of_its_size()
+    {
+        Take(6_400);
+        await TakeReserveAsync();
+        MemoryLease first = _budget.NewLease();
+        Task<bool> turn = first.GrowToAsync(1_000);
+        Assert.False(_budget.NewLease().TryGrowTo(550));
+        first.CancelWait();
+        Assert.False(await turn);
+        Take(550);
+    }
+
+    [Fact]
+    public async Task The_lease_with_the_reserve_grows_to_any_size_and_leaves_the_reserve_to_others_when_it_fits_elsewhere()
+    {
+        MemoryLease lease = Take(5_000);
+        Assert.True(await lease.GrowToAsync(9_000));
+        Take(6_000);
+        Assert.True(lease.TryGrowTo(50_000));
+        lease.Resize(100);
+        await TakeReserveAsync();
+        Assert.Equal((false, 15_100), (lease.IsReserve, _budget.InUse));
+    }
+
+    [Fact]
+    public async Task A_disposed_lease_takes_nothing()
+    {
+        MemoryLease reserve = await TakeReserveAsync();
+        MemoryLease lease = Take(100);
+        Task<bool> turn = lease.GrowToAsync(9_000);
+        lease.Dispose();
+        lease.Resize(100);
+        Assert.False(await turn || lease.TryGrowTo(1) || await lease.GrowToAsync(1));
+        reserve.Dispose();
+        Assert.Equal((0, false), (_budget.InUse, _budget.HasWaiters));
+    }
+
+    [Fact]
+    public void Leases_that_grow_in_steps_all_finish_within_the_limit()
+    {
+        for (int seed = 0; seed < 200; seed++)
+        {
+            Random random = new(seed);
+            List<(MemoryLease Lease, int Goal)> open =
+                [.. Enumerable.Range(0, 40).Select(_ => (_budget.NewLease(), random.Next(1, 4_001)))];
+            while (open.Count > 0)
+            {
+                (MemoryLease Lease, int Goal)[] running = [.. open.Where(one => !one.Lease.IsWaiting)];
+                Assert.NotEmpty(running);
+                (MemoryLease lease, int goal) = running[random.Next(running.Length)];
+                if (lease.Bytes < goal) _ = lease.GrowToAsync(random.Next((int)lease.Bytes + 1, goal + 1));
+                else if (open.Remove((lease, goal))) lease.Dispose();
+                Assert.Equal(open.Sum(one => one.Lease.Bytes), _budget.InUse);
+                Assert.InRange(_budget.InUse, 0, _budget.Limit);
+            }
+        }
+    }
+
+    private MemoryLease Take(long bytes)
+    {
+        MemoryLease lease = _budget.NewLease();
+        Assert.True(lease.TryGrowTo(bytes));
+        return lease;
+    }
+
+    private async Task<MemoryLease> TakeReserveAsync()
+    {
+        MemoryLease lease = _budget.NewLease();
+        Assert.True(await lease.GrowToAsync(9_000) && lease.IsReserve);
+        return lease;
     }
 }

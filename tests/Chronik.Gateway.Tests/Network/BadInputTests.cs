@@ -240,13 +240,13 @@ public sealed class BadInputTests
     public async Task Incomplete_requests_are_closed_when_others_need_their_memory()
     {
         // A request of up to 64 KiB takes one block at once. So the innocent client is the first and only one that waits, however long each
-        // step takes.
+        // step takes. Of the four blocks, the last is kept for smaller requests.
         const int Block = 64 << 10;
         await using GatewayHost host = await GatewayHost.StartAsync(
             new GatewayLimits { MaxRequestBytes = Block, MaxRequestMemory = 4 * Block, RequestMemoryPatience = TimeSpan.FromSeconds(1) });
         host.Node.CreateTopic("t");
         List<KafkaClient> attackers = new();
-        for (int i = 0; i < 4; i++)
+        for (int i = 0; i < 3; i++)
         {
             KafkaClient attacker = await host.ConnectAsync();
             attackers.Add(attacker);
@@ -254,7 +254,7 @@ public sealed class BadInputTests
             await attacker.SendRawAsync(new byte[10_000]);
         }
 
-        await Eventually.TrueAsync(() => host.Services.RequestBytesInUse == 4 * Block, "the memory is full");
+        await Eventually.TrueAsync(() => host.Services.RequestBytesInUse == 3 * Block, "the memory is full");
         using KafkaClient innocent = await host.ConnectAsync();
         ProduceResponse response = await innocent.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch(new string('x', 40_000))), 9);
         Assert.Equal(0, response.Responses[0].PartitionResponses[0].ErrorCode);
@@ -273,80 +273,6 @@ public sealed class BadInputTests
             for (int i = 0; i < 1_001; i++) writer.WriteInt16(0);
         }));
         Assert.True(host.Log.Has("1001 elements"));
-    }
-
-    [Fact]
-    [Trait("Tier", "2")]
-    [Trait("Systems", "All")]
-    public async Task Unread_answers_and_large_requests_are_limited_over_all_connections()
-    {
-        await using GatewayHost host = await GatewayHost.StartAsync(
-            new GatewayLimits
-            {
-                MaxAnswerMemory = 4 << 20,
-                AnswerMemoryGrace = TimeSpan.FromHours(1),
-                RequestMemoryPatience = TimeSpan.FromSeconds(5),
-            });
-        host.Node.CreateTopic("t");
-        List<KafkaClient> attackers = new();
-        for (int i = 0; i < 20; i++)
-        {
-            // A long poll of many partitions, which keeps its decoded request while it waits.
-            FetchRequest poll = KafkaClient.Fetch("t", 0);
-            poll.MaxWaitMs = 600_000;
-            FetchRequest.FetchPartition partition = poll.Topics[0].Partitions[0];
-            for (int more = 0; more < 4_000; more++) poll.Topics[0].Partitions.Add(partition);
-            KafkaClient attacker = await host.ConnectAsync();
-            attackers.Add(attacker);
-            await attacker.SendAsync(poll, 12);
-        }
-
-        await Eventually.TrueAsync(() => host.Log.Has("no room for its request or answer"), "the memory for answers was full");
-        Assert.True(host.Services.AnswerBytesInUse <= 4 << 20);
-        await AssertServesAsync(host);
-        await Eventually.TrueAsync(() => host.Services.AnswerBytesInUse <= 2 << 20, "those that hold much for long were closed");
-        foreach (KafkaClient attacker in attackers) attacker.Dispose();
-        await Eventually.TrueAsync(() => host.Services.AnswerBytesInUse == 0, "everything was given back");
-    }
-
-    [Fact]
-    public async Task A_client_that_reads_its_large_answers_is_served_while_others_hold_the_memory()
-    {
-        await using GatewayHost host = await GatewayHost.StartAsync(
-            new GatewayLimits
-            {
-                MaxAnswerMemory = 8 << 20,
-                AnswerMemoryGrace = TimeSpan.Zero,
-                RequestMemoryPatience = TimeSpan.FromHours(1),
-            });
-        host.Node.CreateTopic("t");
-        List<KafkaClient> attackers = new();
-        for (int i = 0; i < 6; i++)
-        {
-            KafkaClient attacker = await host.ConnectAsync();
-            attackers.Add(attacker);
-            await attacker.SendAsync(Large(600_000), 12);
-            await Eventually.TrueAsync(() => host.Services.AnswerBytesInUse >= (i + 1) * 1_000_000, "the long poll holds its memory");
-        }
-
-        using KafkaClient innocent = await host.ConnectAsync();
-        for (int i = 0; i < 10; i++)
-        {
-            Assert.NotEmpty((await innocent.CallAsync(Large(0), 12)).Responses);
-            await Eventually.TrueAsync(() => host.Services.AnswerBytesInUse < 7_000_000, "those that were closed gave theirs back");
-        }
-
-        Assert.True(host.Log.Has("held a large request or answer for too long"));
-        Assert.False(host.Log.Has("no room"));
-        foreach (KafkaClient attacker in attackers) attacker.Dispose();
-
-        static FetchRequest Large(int maxWaitMs)
-        {
-            FetchRequest fetch = KafkaClient.Fetch("t", 0, maxWaitMs);
-            FetchRequest.FetchPartition partition = fetch.Topics[0].Partitions[0];
-            for (int more = 0; more < 4_000; more++) fetch.Topics[0].Partitions.Add(partition);
-            return fetch;
-        }
     }
 
     [Fact]

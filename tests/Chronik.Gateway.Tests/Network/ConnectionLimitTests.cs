@@ -25,6 +25,20 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
+    public async Task A_node_accepts_only_the_connections_that_it_has_memory_for()
+    {
+        await using GatewayHost host = await GatewayHost.StartAsync(new GatewayLimits { ConnectionMemory = 20_000 });
+        using (KafkaClient first = await host.ConnectAsync())
+        {
+            await AssertServedAsync(first);
+            await AssertRefusedAsync(host);
+            Assert.True(host.Log.Has("1 connections are open, all that a quarter of the heap = 20000 allows"));
+        }
+
+        await Eventually.TrueAsync(() => BadInputTests.ServesAsync(host));
+    }
+
+    [Fact]
     public async Task An_address_may_have_another_limit()
     {
         ConnectionSettings settings = new() { MaxPerAddress = 0, Overrides = new Dictionary<string, int> { ["127.0.0.1"] = 2 } };

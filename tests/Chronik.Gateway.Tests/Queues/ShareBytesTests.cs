@@ -69,7 +69,8 @@ public sealed class ShareBytesTests
         Assert.Equal((0, 0L), (await CountAsync(from: 6, maxBytes: 1), rig.KeptBytes));
 
         async Task<int> CountAsync(long from, int maxBytes) =>
-            (await cache.ReadAsync(store: null, new KafkaOffset(from), maxBytes, maxRecords: 3, readsCommitted: false)).Found.Count;
+            (await cache.ReadAsync(store: null, Shortage.None(), new KafkaOffset(from), maxBytes, maxRecords: 3, readsCommitted: false))
+                .Found.Count;
     }
 
     [Fact]

@@ -32,10 +32,10 @@ internal sealed class ShareRig : IAsyncDisposable
 
     public long KeptBytes => Host.Services.ShareDispatchers.Memory.Used;
 
-    public static async Task<ShareRig> StartAsync(long memory = 64 << 20)
+    public static async Task<ShareRig> StartAsync(long memory = 64 << 20, Func<AnsweredRequest, bool>? answered = null)
     {
         FakeTimeProvider time = new();
-        GatewayHost host = await GatewayHost.StartAsync(new GatewayLimits { ShareBatchMemory = memory }, time: time);
+        GatewayHost host = await GatewayHost.StartAsync(new GatewayLimits { ShareBatchMemory = memory }, time: time, answered: answered);
         SoleLeader leader = await SoleLeader.StartAsync(host, host.Node.Find(host.Node.CreateTopic("t").Id, 0)!, time);
         CoordinatorOrder begin = new(
             "g", ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, error => Assert.Equal(KafkaError.None, error));

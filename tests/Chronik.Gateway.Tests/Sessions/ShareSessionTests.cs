@@ -32,6 +32,22 @@ public sealed class ShareSessionTests
     }
 
     [Fact]
+    public async Task A_node_has_limited_memory_for_the_partitions_of_sessions()
+    {
+        await using GatewayHost host = await GatewayHost.StartAsync(new GatewayLimits { SessionMemory = 200 });
+        using KafkaClient second = await host.ConnectAsync();
+        ShareFetchRequest open = Fetch(0, "member");
+        open.Topics = [new() { TopicId = host.Node.CreateTopic("t").Id.Value, Partitions = [new() { PartitionIndex = 9 }] }];
+        using (KafkaClient first = await host.ConnectAsync())
+        {
+            Assert.Equal(0, (await first.CallAsync(open, Version)).ErrorCode);
+            Assert.Contains("200 bytes", (await second.CallAsync(open, Version)).ErrorMessage, StringComparison.Ordinal);
+        }
+
+        await Eventually.TrueAsync(async () => (await second.CallAsync(open, Version)).ErrorCode == 0, "the first session has ended");
+    }
+
+    [Fact]
     public async Task A_node_has_a_limited_number_of_sessions()
     {
         await using GatewayHost host = await GatewayHost.StartAsync(new GatewayLimits { ShareSessions = 1 });
@@ -86,7 +102,7 @@ public sealed class ShareSessionTests
     public async Task A_fetch_asks_only_leaders_that_may_have_records_and_only_until_it_is_full()
     {
         const int Partitions = 40;
-        await using GatewayHost host = await GatewayHost.StartAsync();
+        await using GatewayHost host = await GatewayHost.StartAsync(time: new FakeTimeProvider()); // A late fetch would answer with less.
         TopicImage topic = host.Node.CreateTopic("t", Partitions);
         foreach (Partition partition in Enumerable.Range(0, Partitions).Select(i => host.Node.Find(topic.Id, i)!))
             partition.Publish(partition.View with { Shares = ShareStates.Empty.With(new ShareChange(ShareChangeKind.Start, "g")) });

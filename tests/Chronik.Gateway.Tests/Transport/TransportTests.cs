@@ -33,7 +33,21 @@ public sealed partial class TransportTests
         Assert.IsType<KafkaBlockPoolFactory>(application.Services.GetRequiredService<IMemoryPoolFactory<byte>>());
         SocketTransportOptions options = application.Services.GetRequiredService<IOptions<SocketTransportOptions>>().Value;
         Assert.True(options.NoDelay && options.WaitForDataBeforeAllocatingBuffer);
-        Assert.Equal(2 * KafkaBlockPoolFactory.BlockBytes, options.MaxReadBufferSize);
+        Assert.Equal((1 << 10, 1 << 10), (options.MaxReadBufferSize, options.MaxWriteBufferSize));
+    }
+
+    [Fact]
+    public void Connections_get_small_blocks_while_the_large_ones_of_all_ports_are_in_use()
+    {
+        const int Large = KafkaBlockPoolFactory.BlockBytes;
+        KafkaBlockPoolFactory factory = new();
+        using MemoryPool<byte> first = factory.Create();
+        using MemoryPool<byte> second = factory.Create();
+        List<IMemoryOwner<byte>> lent = [.. Enumerable.Range(0, KafkaBlockPoolFactory.KeptBytes / Large).Select(_ => first.Rent(100))];
+        Assert.All(lent, block => Assert.Equal(Large, block.Memory.Length));
+        Assert.Equal(4 << 10, second.Rent(100).Memory.Length);
+        lent[0].Dispose();
+        Assert.Equal(Large, second.Rent(100).Memory.Length);
     }
 
     [Fact]

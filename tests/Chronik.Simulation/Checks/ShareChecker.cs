@@ -6,7 +6,7 @@ namespace Chronik.Simulation.Checks;
 /// <summary>
 /// What a share group was told about one partition. A leader gives a record to one member at a time. A record whose acceptance was answered
 /// is delivered by no leader again. The start passes only records that are finished, and never falls. A renewed lock binds
-/// later leaders, too.
+/// later leaders, too. A delivery counts only if it has reached its member, and no record is given up without such a last delivery.
 /// </summary>
 internal sealed class ShareChecker(string name)
 {
@@ -15,7 +15,8 @@ internal sealed class ShareChecker(string name)
     private readonly HashSet<ShareMember> _renewed = [];
     private readonly HashSet<long> _finished = []; // The member had an answer.
     private readonly HashSet<long> _mayBeFinished = [];
-    private readonly Dictionary<long, int> _deliveries = [];
+    private readonly Dictionary<long, int> _deliveries = []; // Those that have reached their members.
+    private readonly Dictionary<long, HashSet<Term>> _termsWithUnsent = [];
     private readonly HashSet<FoundBatch> _empty = []; // After a take-over or a restore, one covers millions of offsets.
     private KafkaOffset _start = KafkaOffset.Zero;
 
@@ -37,7 +38,8 @@ internal sealed class ShareChecker(string name)
 
     /// <summary>A member gets records.</summary>
     /// <param name="until">When its lock is over, by the leader's clock.</param>
-    public void Takes(ReplicaHost leader, ShareMember member, IReadOnlyList<ShareRange> ranges, long until)
+    /// <param name="isSent">False if the response will never leave the node.</param>
+    public void Takes(ReplicaHost leader, ShareMember member, IReadOnlyList<ShareRange> ranges, long until, bool isSent)
     {
         foreach (ShareRange range in ranges)
         {
@@ -51,8 +53,7 @@ internal sealed class ShareChecker(string name)
                 if (_renewals.Remove(at, out held) && _renewed.Contains(held.Member) && held.Until > leader.Sim.Now)
                     throw Violation($"node {leader.Node.Id} gives record {at} to {member}, and {held.Member} has renewed its lock");
                 _held[key] = (member, until);
-                _deliveries[at] = _deliveries.GetValueOrDefault(at) + 1;
-                if (_deliveries[at] >= ShareTerms.Default.MaxDeliveries) _mayBeFinished.Add(at);
+                Count(leader, at, range.Deliveries, isSent);
             }
         }
     }
@@ -111,6 +112,24 @@ internal sealed class ShareChecker(string name)
         KafkaOffset at = new(Math.Max(_start.Value, Math.Max(UncertainTo, leader.View.LogStartOffset.Value)));
         while (at < state.Start) at = _mayBeFinished.Contains(at.Value) ? at + 1 : EndOfEmpty(at);
         _start = state.Start;
+    }
+
+    /// <summary>An earlier leader may have logged the number of one delivery that it has not sent.</summary>
+    private void Count(ReplicaHost leader, long at, int number, bool isSent)
+    {
+        int sent = _deliveries.GetValueOrDefault(at);
+        int logged = _termsWithUnsent.GetValueOrDefault(at)?.Count(term => term != leader.Core.Term) ?? 0;
+        if (at >= UncertainTo && number > sent + logged + 1)
+            throw Violation($"node {leader.Node.Id} counts delivery {number} of record {at}, but only {sent} have reached a member");
+        if (!isSent)
+        {
+            _termsWithUnsent.TryAdd(at, []);
+            _termsWithUnsent[at].Add(leader.Core.Term);
+            return;
+        }
+
+        _deliveries[at] = sent + 1;
+        if (number >= ShareTerms.Default.MaxDeliveries) _mayBeFinished.Add(at);
     }
 
     private KafkaOffset EndOfEmpty(KafkaOffset at)

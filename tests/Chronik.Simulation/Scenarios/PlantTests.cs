@@ -94,6 +94,7 @@ public sealed class PlantTests
         { "AssignWithoutTopics", 2, 100 },
         { "NameTasksOnce", 7, 100 },
         { "ArchiveAtOnce", 1, 100 },
+        { "CountUnsent", 1, 100 },
         { "BeginAgain", 1, 100 },
         { "ReferBeforeSync", 3, 100 },
         { "ReferBeforeName", 4, 100 },

@@ -8,7 +8,7 @@ namespace Chronik.Simulation.Scenarios;
 /// <summary>A share group beside all other clients, while leaders change.</summary>
 public sealed class ShareTests
 {
-    public static readonly string[] OwnPlants = [nameof(ReplicaFault.TransferWithoutLocks)];
+    public static readonly string[] OwnPlants = [nameof(ReplicaFault.TransferWithoutLocks), nameof(ReplicaFault.ProposeSharesLate)];
 
     [Fact]
     [Trait("Tier", "2")]
@@ -37,6 +37,28 @@ public sealed class ShareTests
         scenario.Sim.Shares.Stop();
         scenario.Finish();
         Assert.True(scenario.Sim.Shares.Accepted >= 20);
+    }
+
+    [Fact]
+    [Trait("Tier", "2")]
+    public void An_ordered_backlog_may_outlast_a_deadline_but_not_crawl()
+    {
+        const long Deadline = 4_000_000;
+        Assert.True(WorkOff(plant: null) > Deadline);
+        SimulationFailure failure = Assert.Throws<SimulationFailure>(() => WorkOff(Plant.Find(nameof(ReplicaFault.ProposeSharesLate))));
+        Assert.Contains("its share group stays at", failure.Message, StringComparison.Ordinal);
+
+        static long WorkOff(Plant? plant)
+        {
+            using Scenario scenario = new(Parameters.Calm(50) with { HasShares = true, HasOrder = true, ProgressWithin = Deadline }, plant);
+            scenario.Produce(2_000);
+            long began = scenario.Sim.Now;
+            scenario.Sim.Shares!.Begin();
+            scenario.Sim.Shares.Stop();
+            scenario.Until(() => scenario.Sim.Shares.Accepted > 0, "first job");
+            scenario.Sim.Shares.Check();
+            return scenario.Sim.Now - began;
+        }
     }
 
     [Theory]

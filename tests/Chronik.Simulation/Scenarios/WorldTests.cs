@@ -59,6 +59,12 @@ public sealed class WorldTests(ITestOutputHelper output)
     public void A_default_seed_has_no_memory_for_new_clients() => RequireSeedWith(Feature.ClientMemory, run => run.ShortageEvery > 0);
 
     [Fact]
+    public void A_default_seed_has_no_memory_for_answers() => RequireSeedWith(Feature.AnswerMemory, run => run.HasDispatcher);
+
+    [Fact]
+    public void A_default_seed_loses_a_response_with_jobs() => RequireSeedWith(Feature.UnsentDeliveries, run => run.HasDispatcher);
+
+    [Fact]
     public void A_default_seed_undoes_a_mistake() => RequireSeedWith(Feature.Undo, run => run.HasUndo);
 
     [Fact]

@@ -53,6 +53,12 @@ internal enum Feature
     // A node has had no memory for new clients.
     ClientMemory,
 
+    // A share fetch has waited for answer memory.
+    AnswerMemory,
+
+    // A response with acquired records has never left its node.
+    UnsentDeliveries,
+
     // A replica has started with a saved key index.
     SavedIndex,
 

@@ -38,6 +38,7 @@ internal static class WorldRun
         plain = plain with { Duration = Math.Min(plain.Duration, (long)(6_000_000 / density)) }; // Many features cost much time.
         Parameters drawn = Additions.Aggregate(plain, (run, add) => random.Chance(density) ? add(run) : run);
         drawn = drawn with { HasOrder = drawn.HasShares && seed % 2 == 1 };
+        drawn = drawn with { HasDispatcher = drawn is { HasShares: true, ShortageEvery: > 0, Store: null } }; // It reads no store.
         return drawn is { Store: { LocalBytes: >= 0 } store, HasStandby: false } && random.Chance(0.6) ? WithLongCopy(drawn, store) : drawn;
     }
 

@@ -47,10 +47,15 @@ public static class LogReading
     /// before a batch that the disk cannot read.
     /// </summary>
     /// <exception cref="StorageException">The first batch cannot be read, or a batch on the way to it is damaged.</exception>
-    public static BufferSlice ReadBatches(this PartitionLog log, KafkaOffset from, KafkaOffset limit, int maxBytes)
+    public static BufferSlice ReadBatches(this PartitionLog log, KafkaOffset from, KafkaOffset limit, int maxBytes) =>
+        log.ReadBatches(from, limit, maxBytes, static _ => true);
+
+    /// <param name="tryReserve">Gets the size of the batches before they are read. If it refuses, the result is empty.</param>
+    internal static BufferSlice ReadBatches(
+        this PartitionLog log, KafkaOffset from, KafkaOffset limit, int maxBytes, Func<int, bool> tryReserve)
     {
         using FileRecords? records = log.ReadUnchecked(from, limit, maxBytes, atLeastOneBatch: true);
-        if (records is null) return BufferSlice.Empty;
+        if (records is null || !tryReserve(records.Length)) return BufferSlice.Empty;
         PooledBuffer buffer = log.Pool.Rent(records.Length);
         try
         {

@@ -58,8 +58,8 @@ public sealed class GatewayMetrics : IDisposable
         foreach (string reason in (string[])["handler", "closed", "framing", "connections"]) _errors.Of(reason);
         _throttled = new CounterFamily(
             _meter, "chronik.gateway.throttled", "{pause}",
-            "Times that the broker paused reading from a connection, by reason: in-flight (too many unanswered requests on it), "
-            + "memory (the memory for requests is full), quota (the client is above a quota).", "reason");
+            "Times that the broker made a connection wait, by reason: in-flight (too many unanswered requests on it), "
+            + "memory (the memory for requests or answers is full), quota (the client is above a quota).", "reason");
         foreach (string reason in (string[])["in-flight", "memory", "quota"]) _throttled.Of(reason);
         _meter.CreateObservableCounter("chronik.gateway.received", () => BytesReceived, "By", "Bytes received from clients.");
         _meter.CreateObservableCounter("chronik.gateway.sent", () => BytesSent, "By", "Bytes sent to clients.");

@@ -20,7 +20,7 @@ internal static partial class Log
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "closing {Remote}: {Most} connections are open, all that {Key} = {Limit} allows; not repeated until there are fewer")]
-    public static partial void TooManyConnections(ILogger log, EndPoint? remote, int most, string key, int limit);
+    public static partial void TooManyConnections(ILogger log, EndPoint? remote, int most, string key, long limit);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
@@ -44,13 +44,16 @@ internal static partial class Log
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "closing {Remote}: no room for its request or answer: all large ones together may use {Bytes} bytes")]
-    public static partial void NoRoom(ILogger log, EndPoint? remote, long bytes);
+        Message = "closing {Remote}: it has read nothing for {Limit} while others wait for the {Bytes} bytes of the account answers")]
+    public static partial void NotReading(ILogger log, EndPoint? remote, TimeSpan limit, long bytes);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "closing {Remote}: it has held a large request or answer for too long, and the {Bytes} bytes for them run out")]
-    public static partial void NotReading(ILogger log, EndPoint? remote, long bytes);
+        Message = "closing {Remote}: its large {Api} has run for {Limit} while others wait for the {Bytes} bytes of the account answers")]
+    public static partial void LongJoin(ILogger log, EndPoint? remote, Protocol.ApiKey api, TimeSpan limit, long bytes);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "refusing {Api} of {Remote}: {Reason}")]
+    public static partial void AnswerTooLarge(ILogger log, Protocol.ApiKey api, EndPoint? remote, string reason);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

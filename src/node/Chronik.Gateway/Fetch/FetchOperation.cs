@@ -1,8 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Forwarding;
+using Chronik.Gateway.Memory;
 using Chronik.Gateway.Network;
 using Chronik.Gateway.Sessions;
 using Chronik.Model;
@@ -16,7 +18,7 @@ internal readonly record struct FetchScope(List<FetchItem> Items, FetchSession? 
 
 /// <summary>
 /// One fetch, from its start to its answer. Reads the available records. If the client wants more, waits for a partition's high watermark,
-/// the confirmation of a follower read, or the timeout, and reads again.
+/// the confirmation of a follower read, memory, or the timeout, and reads again.
 /// </summary>
 /// <remarks>
 /// A follower read is confirmed when the leader has said how far the follower may be read (ReadIndex). A fetch runs on its connection's
@@ -24,7 +26,7 @@ internal readonly record struct FetchScope(List<FetchItem> Items, FetchSession? 
 /// </remarks>
 internal sealed class FetchOperation(
     GatewayServices services, FetchRequest body, Request request, FetchScope scope, RequestAccess<FetchResponse>? access)
-    : IFetchWaiter, IConnectionWork, IDisposable, IDeadLetterSuppression
+    : IFetchWaiter, IConnectionWork, ILongPoll, IWatchedActor, IDisposable, IDeadLetterSuppression
 {
     public const sbyte ReadCommitted = 1;
     public const short FirstVersionWithTopicIds = 13;
@@ -47,6 +49,10 @@ internal sealed class FetchOperation(
     public List<FetchItem> Items => scope.Items;
 
     public long StartedAt { get; } = services.Time.GetTimestamp();
+
+    public FetchMemory Memory { get; } = new(request.AnswerMemory, spareBytes: ResponseSender.BufferBytes);
+
+    public string Work => "a client's request";
 
     private FetchReader Reader => _reader ??= new FetchReader(this);
 
@@ -74,14 +80,22 @@ internal sealed class FetchOperation(
         TryAnswer();
     }
 
+    public void StopPolling()
+    {
+        body.MaxWaitMs = 0;
+        Run();
+    }
+
     public void Dispose() => End();
 
     private bool TryAnswer()
     {
         _results.Clear();
-        Reader.ReadAll(_results);
+        using (RunningSteps.Step step = services.Steps.Begin(this)) Reader.ReadAll(_results, step);
         if (Reader.IsForwarding)
         {
+            GiveUpMemory();
+
             // Some partitions were forwarded to their leaders. This fetch is woken when a leader has answered or was lost.
             foreach (FetchResult result in _results) result.Data.Records?.Dispose();
             return false;
@@ -124,6 +138,7 @@ internal sealed class FetchOperation(
     private TimeSpan MaxWait()
     {
         TimeSpan requested = TimeSpan.FromMilliseconds(Math.Max(0, body.MaxWaitMs));
+        if (Memory.IsShort && !Reader.MustAnswer) return requested > FetchMemory.LongestWait ? requested : FetchMemory.LongestWait;
         TimeSpan followerMax = services.Limits.FollowerFetchWait;
         bool isEnough = Reader.MustAnswer || Reader.Bytes >= body.MinBytes;
         TimeSpan wait = isEnough ? TimeSpan.Zero : requested;
@@ -143,6 +158,8 @@ internal sealed class FetchOperation(
     private void Wait(TimeSpan left)
     {
         _isWaiting = true;
+        if (!Memory.IsShort) GiveUpMemory();
+        else if (!request.AnswerMemory.IsWaiting) Memory.WaitAsync().ContinueWith(_ => Wake(), TaskScheduler.Default);
         foreach (FetchResult result in _results)
         {
             result.Data.Records?.Dispose();
@@ -158,6 +175,13 @@ internal sealed class FetchOperation(
             later, request.Connection.Actor, new TimerFired(this), ActorRefs.NoSender);
     }
 
+    // A waiting fetch keeps no records.
+    private void GiveUpMemory()
+    {
+        Memory.KeptBytes = Reader.DownloadBytes;
+        Memory.Trim();
+    }
+
     private void StopWaiting()
     {
         if (!_isWaiting) return;
@@ -168,6 +192,7 @@ internal sealed class FetchOperation(
     private void End()
     {
         _hasEnded = true;
+        request.AnswerMemory.CancelWait();
         StopWaiting();
         _timer?.Cancel();
         _timer = null;

@@ -2,6 +2,7 @@ using Chronik.Broker.Fitness;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Lookups;
+using Chronik.Gateway.Memory;
 using Chronik.Gateway.Network;
 using Chronik.Gateway.Sessions;
 using Chronik.Metadata;
@@ -30,6 +31,7 @@ internal sealed class FetchReader(FetchOperation operation)
     private Confirmation?[]? _confirmations; // By index in Items. Created for the first partition that is not led here.
     private ForwardedFetch? _forwarded;
     private RemoteFetch? _remote;
+    private bool _hasFileBuffer;
 
     /// <summary>Bytes of records that were found.</summary>
     public int Bytes { get; private set; }
@@ -62,6 +64,11 @@ internal sealed class FetchReader(FetchOperation operation)
     /// <summary>True while other leaders have not answered.</summary>
     public bool IsForwarding => _forwarded is { Pending: > 0 };
 
+    /// <summary>Answer memory for a download that the cache of remote records had no room for.</summary>
+    public int DownloadBytes => _remote?.ForcedBytes ?? 0;
+
+    private FetchMemory Memory => operation.Memory;
+
     private GatewayServices Services => operation.Services;
 
     private FetchRequest Body => operation.Body;
@@ -75,16 +82,33 @@ internal sealed class FetchReader(FetchOperation operation)
         Services.Settings.FollowerReads != FollowerReadPolicy.None && Request.Version >= FirstVersionWithRacks
         && Body.ReplicaId < 0 && Body.ReplicaState.ReplicaId < 0;
 
-    public void ReadAll(List<FetchResult> results)
+    public void ReadAll(List<FetchResult> results, RunningSteps.Step step)
     {
+        Memory.Retry();
+        Memory.KeptBytes = 0;
+        _hasFileBuffer = false;
         Bytes = 0;
         Unconfirmed = null;
         HasOtherLeader = false;
         MustAnswer = Items.Count == 0;
         _forwarded?.Begin();
-        for (int i = 0; i < Items.Count; i++) results.Add(ReadOrRefuse(i, Items[i]));
+        for (int i = 0; i < Items.Count; i++)
+        {
+            results.Add(ReadOrRefuse(i, Items[i]));
+            step.Advance();
+        }
+
         _remote?.Finish();
         _forwarded?.Send();
+        MustAnswer |= Memory.IsShort && Bytes > 0;
+    }
+
+    /// <summary>Takes answer memory for records. If there is none, the fetch gets no further records.</summary>
+    public bool TryKeep(int bytes)
+    {
+        if (!Memory.TryReserve(bytes)) return false;
+        Memory.KeptBytes += bytes;
+        return true;
     }
 
     /// <summary>
@@ -211,7 +235,7 @@ internal sealed class FetchReader(FetchOperation operation)
         KafkaOffset limit = new(Body.IsolationLevel == FetchOperation.ReadCommitted ? data.LastStableOffset : data.HighWatermark);
         bool isFirst = Bytes == 0;
         int room = Math.Max(0, Math.Min(Items[index].MaxBytes, Math.Min(Body.MaxBytes, Services.Limits.MaxFetchBytes) - Bytes));
-        if (from >= limit || (room == 0 && !isFirst)) return;
+        if (from >= limit || (room == 0 && !isFirst) || Memory.IsShort) return;
         try
         {
             FileRecords? records = view.Log.Read(from, limit, room, atLeastOneBatch: isFirst);
@@ -237,6 +261,12 @@ internal sealed class FetchReader(FetchOperation operation)
                 }
             }
 
+            if (!TryKeep(records))
+            {
+                records.Dispose();
+                return;
+            }
+
             data.Records = new SegmentRecords(records);
             if (Body.IsolationLevel == FetchOperation.ReadCommitted) AddAborted(from, limit, records, view, data);
             if (TryCount(records)) MustAnswer |= records.HasMore; // More records do not fit, so do not wait for them.
@@ -246,6 +276,14 @@ internal sealed class FetchReader(FetchOperation operation)
             partition.ReportDamage(damage.Message); // Other replicas have these records.
             throw;
         }
+    }
+
+    // Records stay in their files, and share one buffer of the sender. Only a storage without real files copies them.
+    private bool TryKeep(FileRecords records)
+    {
+        if (records.Length == 0) return true;
+        if (records.Handle is null) return TryKeep(records.Length);
+        return _hasFileBuffer = _hasFileBuffer || TryKeep(ResponseSender.BufferBytes);
     }
 
     // Compaction may have removed markers since the view was made. A reader that is told of an aborted transaction without a marker would

@@ -34,12 +34,11 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
 
     private List<FetchItem> Items => operation.Items;
 
-    /// <summary>Starts another read. Counts the memory of received answers for this request. On the connection's thread.</summary>
+    /// <summary>Starts another read.</summary>
     public void Begin()
     {
         Pending = 0;
         _answeredPartitions = 0;
-        CountResultMemory();
     }
 
     /// <summary>
@@ -92,7 +91,8 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
             {
                 Complete(results, answer);
                 operation.Wake();
-            });
+            })
+            { Memory = Request.NewForwardedMemory() };
             if (Request.Connection.Forwarder.LinkTo(leader) is { } link) link.Send(call);
             else call.Answered(null);
         }
@@ -135,22 +135,7 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
         List<FetchResponse.PartitionData> all = answer?.Response is FetchResponse { ErrorCode: 0 } response
             ? [.. response.Responses.SelectMany(topic => topic.Partitions)] : [];
         bool isAnswered = all.Count == results.Length;
-        for (int i = 0; i < results.Length; i++)
-        {
-            int bytes = i == 0 && answer is not null ? answer.Bytes : 0; // The first result counts the memory of the whole answer.
-            results[i].Complete(isAnswered ? all[i] : null, bytes);
-        }
-    }
-
-    private void CountResultMemory()
-    {
-        if (_results is null) return;
-        foreach (LeaderResult? result in _results)
-        {
-            if (result is not { IsComplete: true, Bytes: > 0 }) continue;
-            Request.TakeAnswerMemory(result.Bytes);
-            result.Bytes = 0;
-        }
+        for (int i = 0; i < results.Length; i++) results[i].Complete(isAnswered ? all[i] : null);
     }
 
     private sealed class LeaderResult
@@ -162,12 +147,9 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
         /// <summary>Null when the leader did not answer, or no longer leads the partition.</summary>
         public FetchResponse.PartitionData? Data { get; private set; }
 
-        public int Bytes { get; set; }
-
-        public void Complete(FetchResponse.PartitionData? data, int bytes)
+        public void Complete(FetchResponse.PartitionData? data)
         {
             Data = data is null || PartitionLookup.HintsAtLeader((KafkaError)data.ErrorCode) ? null : data;
-            Bytes = bytes;
             Volatile.Write(ref _isComplete, true);
         }
     }

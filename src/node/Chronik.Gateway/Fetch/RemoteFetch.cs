@@ -1,3 +1,4 @@
+using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
 using Chronik.Model;
@@ -15,7 +16,7 @@ namespace Chronik.Gateway.Fetch;
 /// <remarks>
 /// A part is the piece of a stored object that one read loads into memory. While the memory for parts is full, reads are refused, and their
 /// partitions wait for a later fetch. But a fetch that gets no remote records at all forces one read, which may evict other parts, so that
-/// every client makes progress.
+/// every client makes progress. That read takes answer memory, which limits how many there are.
 /// </remarks>
 internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
 {
@@ -23,6 +24,8 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
     private RefusedRead? _firstRefused;
     private bool _hasRecords;
     private PartRead? _forcedReading;
+
+    public int ForcedBytes => _forcedReading is null ? 0 : PartCache.LeastPartBytes;
 
     /// <summary>Starts to read the part with an offset. If the part has arrived, puts its records into <c>data</c>.</summary>
     /// <param name="index">The index in Items.</param>
@@ -58,8 +61,9 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
         RangeRead read = reading.Read.Result;
         if (read.Trouble is not null) data.ErrorCode = (short)KafkaError.KafkaStorageError;
         if (read.Content is not { } content) return null;
+        room = (int)Math.Clamp(operation.Services.Limits.FetchMemoryBytes - operation.Memory.KeptBytes, 0, room);
         ReadOnlyMemory<byte> batches = content.Read(from, limit, room, atLeastOneBatch: reader.Bytes == 0, out KafkaOffset next);
-        if (batches.IsEmpty) return null;
+        if (batches.IsEmpty || !reader.TryKeep(batches.Length)) return null;
         store.ReadAhead(partition, range, next);
 
         // Some older clients do not get past a lone empty batch, so skip it for them.
@@ -76,7 +80,8 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
     /// <summary>Call after all partitions were read. Forces the first refused read if the store has given no records.</summary>
     public void Finish()
     {
-        if (!_hasRecords && _forcedReading is null && _firstRefused is var (index, partition, range, offset))
+        if (!_hasRecords && _forcedReading is null && _firstRefused is var (index, partition, range, offset)
+            && reader.TryKeep(PartCache.LeastPartBytes))
         {
             Task<RangeRead> started = operation.Services.Node.RemoteReader!.ReadPartAsync(partition, range, offset);
             _readings![index] = new PartRead(offset, started);

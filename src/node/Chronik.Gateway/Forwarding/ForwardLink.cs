@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Threading.Channels;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Lookups;
+using Chronik.Gateway.Memory;
 using Chronik.Protocol;
 using Chronik.Protocol.Clients;
 
@@ -186,10 +187,12 @@ internal sealed class ForwardLink : IDisposable
             int length = BinaryPrimitives.ReadInt32BigEndian(lengthPrefix);
             if (length < sizeof(int) || length > _services.Limits.MaxRequestBytes)
                 throw new IOException($"a response cannot have {length} bytes");
+            ForwardedCall call;
+            lock (_inFlight) call = _inFlight.Peek();
+            if (call.Memory is { } memory && !await memory.GrowToAsync(length).WaitAsync(_closing.Token).ConfigureAwait(false)) return;
             byte[] frame = new byte[length];
             await ReceiveExactlyAsync(frame).ConfigureAwait(false);
-            ForwardedCall call;
-            lock (_inFlight) call = _inFlight.Dequeue();
+            lock (_inFlight) _inFlight.Dequeue();
             IResponseMessage? response = null;
             try
             {
@@ -197,7 +200,7 @@ internal sealed class ForwardLink : IDisposable
             }
             finally
             {
-                call.Answered(response is null ? null : new ForwardedAnswer(response, length));
+                call.Answered(response is null ? null : new ForwardedAnswer(response));
             }
         }
     }
@@ -256,7 +259,10 @@ internal sealed record ForwardedCall(
     IRequestMessage Message, short Version, bool ExpectsAnswer, TimeSpan MaxWait, Action<ForwardedAnswer?> Answered)
 {
     /// <summary>The result of a call without an answer (acks=0), once it was sent.</summary>
-    public static readonly ForwardedAnswer NoAnswer = new(null, 0);
+    public static readonly ForwardedAnswer NoAnswer = new(Response: null);
+
+    /// <summary>Gets the size of the answer before that is read; null for an answer that the client's request has counted.</summary>
+    public MemoryLease? Memory { get; init; }
 
     /// <summary>As a <see cref="Stopwatch"/> timestamp.</summary>
     public long SentAt { get; set; }
@@ -264,5 +270,4 @@ internal sealed record ForwardedCall(
 
 /// <summary>Another node's answer.</summary>
 /// <param name="Response">Null when no answer was expected.</param>
-/// <param name="Bytes">The memory that the response holds.</param>
-internal sealed record ForwardedAnswer(IResponseMessage? Response, int Bytes);
+internal sealed record ForwardedAnswer(IResponseMessage? Response);

@@ -52,6 +52,7 @@ internal abstract class ApiHandler(GatewayServices services, ApiKey key)
 
     /// <summary>
     /// Starts to serve a request, on its connection's thread. Must not block. Completes the request exactly once, now or later.
+    /// Does nothing else if <see cref="Request.TryStart"/> returns null.
     /// </summary>
     /// <exception cref="ProtocolException">The request is malformed; its connection will be closed.</exception>
     public abstract void Handle(Request request);
@@ -64,7 +65,7 @@ internal abstract class AuthorizingHandler<TRequest, TResponse>(GatewayServices 
 {
     public sealed override void Handle(Request request)
     {
-        TRequest body = request.Decode<TRequest>();
+        if (request.TryStart<TRequest>() is not { } body) return;
         RequestAccess<TResponse>? access = null;
         if (Services.Access.IsUsed)
         {
@@ -134,6 +135,10 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
     /// </summary>
     protected abstract TResponse? Failure(TRequest body, Request request, KafkaError error);
 
+    /// <summary>The refusal of a request whose answer would be too large. Override it if the response has a field for the reason.</summary>
+    protected virtual TResponse? TooLarge(TRequest body, Request request, string reason) =>
+        Failure(body, request, KafkaError.InvalidRequest);
+
     private static void Finish(TResponse? answer, Request request, RequestAccess<TResponse>? access)
     {
         if (answer is null)
@@ -166,6 +171,19 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
 
     private void Fail(TRequest body, Request request, RequestAccess<TResponse>? access, Exception e)
     {
+        if (e is OperationCanceledException && request.AnswerMemory.IsDisposed)
+        {
+            request.Close("the client is gone");
+            return;
+        }
+
+        if (e is AnswerTooLargeException)
+        {
+            Log.AnswerTooLarge(Services.Log, Key, request.Connection.Remote, e.Message);
+            Finish(TooLarge(body, request, e.Message), request, access);
+            return;
+        }
+
         KafkaError error = e switch
         {
             TimeoutException or AskTimeoutException => KafkaError.RequestTimedOut,

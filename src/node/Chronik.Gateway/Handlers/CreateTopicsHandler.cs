@@ -35,6 +35,7 @@ internal sealed class CreateTopicsHandler(GatewayServices services)
 
     protected override async ValueTask<CreateTopicsResponse> HandleAsync(CreateTopicsRequest body, Request request)
     {
+        if (AnswerEstimate.Of(body, Services) > Services.Limits.LargestAnswerBytes) throw new AnswerTooLargeException(Services.Limits);
         (IReadOnlyList<CreateTopicsRequest.CreatableTopic> topics, IReadOnlyList<CreateTopicsRequest.CreatableTopic> throttled) =
             request.Connection.Quota.CountChanges(
                 request, body.Topics, topic => body.ValidateOnly ? 0 : NewPartitions(topic), FirstVersionWithQuota);
@@ -49,7 +50,13 @@ internal sealed class CreateTopicsHandler(GatewayServices services)
     }
 
     protected override CreateTopicsResponse Failure(CreateTopicsRequest body, Request request, KafkaError error) =>
-        new() { Topics = [.. body.Topics.Select(topic => Describe(topic.Name, new TopicResult(error, null, topic.Name, TopicId.None)))] };
+        RefusedAll(body, error, null);
+
+    protected override CreateTopicsResponse TooLarge(CreateTopicsRequest body, Request request, string reason) =>
+        RefusedAll(body, KafkaError.InvalidRequest, reason);
+
+    private static CreateTopicsResponse RefusedAll(CreateTopicsRequest body, KafkaError error, string? message) =>
+        new() { Topics = body.Topics.ConvertAll(topic => Describe(topic.Name, new TopicResult(error, message, topic.Name, TopicId.None))) };
 
     private static void Refuse(CreateTopicsResponse answer, CreateTopicsRequest.CreatableTopic topic, KafkaError error) =>
         answer.Topics.Add(Describe(topic.Name, new TopicResult(error, null, topic.Name, TopicId.None)));

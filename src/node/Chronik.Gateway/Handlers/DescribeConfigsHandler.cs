@@ -12,6 +12,8 @@ namespace Chronik.Gateway.Handlers;
 internal sealed class DescribeConfigsHandler(GatewayServices services)
     : ApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>(services, ApiKey.DescribeConfigs)
 {
+    private const double MemoryPerByte = 1.2; // Resources share the objects of equal configs, so the encoded answer is nearly all.
+
     protected override void Authorize(DescribeConfigsRequest body, RequestAccess<DescribeConfigsResponse> access)
     {
         // Chronik's tools ask for the addresses of the HTTP port and of the schema registry as if they were configs.
@@ -29,30 +31,42 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
             (answer, asked, error) => answer.Results.Add(EmptyResult(asked, error, null)));
     }
 
-    protected override ValueTask<DescribeConfigsResponse> HandleAsync(DescribeConfigsRequest body, Request request)
+    protected override async ValueTask<DescribeConfigsResponse> HandleAsync(DescribeConfigsRequest body, Request request)
     {
         DescribeConfigsResponse response = new();
+        LongAnswer answer = new(request, MemoryPerByte);
+        Dictionary<(sbyte, string, string?, ConfigSource), DescribeConfigsResponse.DescribeConfigsResourceResult> described = [];
         foreach (DescribeConfigsRequest.DescribeConfigsResource asked in body.Resources)
         {
             DescribeConfigsResponse.DescribeConfigsResult result = EmptyResult(asked, KafkaError.None, null);
             (IReadOnlyList<ConfigDescription> configs, KafkaError error, string? message) = Find(asked);
             result.ErrorCode = (short)error;
             result.ErrorMessage = message;
-            foreach (ConfigDescription config in configs)
-            {
-                bool isWanted = asked.ConfigurationKeys is not { Count: > 0 } keys || keys.Contains(config.Key.Name);
-                if (isWanted) result.Configs.Add(Describe(config, body));
-            }
+            HashSet<string>? wanted = asked.ConfigurationKeys is { Count: > 0 } keys ? [.. keys] : null;
+            foreach (ConfigDescription config in configs.Where(config => wanted?.Contains(config.Key.Name) != false))
+                result.Configs.Add(DescribeOnce(asked.ResourceType, config));
 
             if (HttpPortRequest.Matches(body) && request.Connection.Listener.HttpAddress is { } http)
                 result.Configs.Add(DescribePort(HttpPortRequest.Key, http));
             if (HttpPortRequest.Matches(body, HttpPortRequest.RegistryKey) && request.Connection.Listener.RegistryAddress is { } registry)
                 result.Configs.Add(DescribePort(HttpPortRequest.RegistryKey, registry));
             response.Results.Add(result);
+            await answer.CountAsync(result.Write).ConfigureAwait(false);
         }
 
-        return new(response);
+        return response;
+
+        DescribeConfigsResponse.DescribeConfigsResourceResult DescribeOnce(sbyte resourceType, ConfigDescription config)
+        {
+            (sbyte, string, string?, ConfigSource) key = (resourceType, config.Key.Name, config.Value, config.Source);
+            bool isKnown = described.TryGetValue(key, out DescribeConfigsResponse.DescribeConfigsResourceResult? known)
+                && known.ReadOnly == config.IsReadOnly && (!body.IncludeSynonyms || AreSame(known.Synonyms, config.Synonyms));
+            return isKnown ? known! : described[key] = Describe(config, body);
+        }
     }
+
+    protected override DescribeConfigsResponse TooLarge(DescribeConfigsRequest body, Request request, string reason) =>
+        new() { Results = [.. body.Resources.Select(asked => EmptyResult(asked, KafkaError.InvalidRequest, reason))] };
 
     protected override DescribeConfigsResponse Failure(DescribeConfigsRequest body, Request request, KafkaError error) =>
         new() { Results = [.. body.Resources.Select(asked => EmptyResult(asked, error, null))] };
@@ -86,6 +100,9 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
                 return ([], KafkaError.InvalidRequest, $"resource type {asked.ResourceType} is not supported");
         }
     }
+
+    private static bool AreSame(List<DescribeConfigsResponse.DescribeConfigsSynonym> described, IReadOnlyList<ConfigSynonym> synonyms) =>
+        described.Select(one => new ConfigSynonym(one.Name, one.Value, (ConfigSource)one.Source)).SequenceEqual(synonyms);
 
     private static DescribeConfigsResponse.DescribeConfigsResourceResult Describe(ConfigDescription config, DescribeConfigsRequest body) =>
         new()

@@ -17,6 +17,7 @@ internal sealed class DescribeGroupsHandler(GatewayServices services)
     protected override async ValueTask<DescribeGroupsResponse> HandleAsync(DescribeGroupsRequest body, Request request)
     {
         DescribeGroupsResponse response = new();
+        LongAnswer answer = new(request);
         foreach (string group in body.Groups)
         {
             DescribeGroupsRequest forGroup = new()
@@ -25,7 +26,9 @@ internal sealed class DescribeGroupsHandler(GatewayServices services)
                 IncludeAuthorizedOperations = body.IncludeAuthorizedOperations,
                 IncludeRebalances = body.IncludeRebalances,
             };
-            response.Groups.AddRange((await AskCoordinatorAsync(group, forGroup, request).ConfigureAwait(false)).Groups);
+            DescribeGroupsResponse part = await AskCoordinatorAsync(group, forGroup, request).ConfigureAwait(false);
+            await answer.CountAsync(part.Write).ConfigureAwait(false);
+            response.Groups.AddRange(part.Groups);
         }
 
         if (body.IncludeAuthorizedOperations)

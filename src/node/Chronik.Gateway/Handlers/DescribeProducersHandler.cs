@@ -21,11 +21,16 @@ internal sealed class DescribeProducersHandler(GatewayServices services)
     protected override async ValueTask<DescribeProducersResponse> HandleAsync(DescribeProducersRequest body, Request request)
     {
         DescribeProducersResponse response = new();
+        LongAnswer answer = new(request);
         foreach (DescribeProducersRequest.TopicRequest topic in body.Topics)
         {
-            IEnumerable<Task<DescribeProducersResponse.PartitionResponse>> work =
-                topic.PartitionIndexes.Select(index => DescribeAsync(topic.Name, index));
-            response.Topics.Add(new() { Name = topic.Name, Partitions = [.. await Task.WhenAll(work).ConfigureAwait(false)] });
+            response.Topics.Add(new() { Name = topic.Name });
+            foreach (int index in topic.PartitionIndexes)
+            {
+                DescribeProducersResponse.PartitionResponse part = await DescribeAsync(topic.Name, index).ConfigureAwait(false);
+                await answer.CountAsync(part.Write).ConfigureAwait(false);
+                response.Topics[^1].Partitions.Add(part);
+            }
         }
 
         return response;

@@ -19,6 +19,7 @@ internal sealed class DescribeQuorumHandler(GatewayServices services)
     protected override async ValueTask<DescribeQuorumResponse> HandleAsync(DescribeQuorumRequest body, Request request)
     {
         DescribeQuorumResponse response = new();
+        LongAnswer answer = new(request);
         QuorumState? state = null;
         foreach (DescribeQuorumRequest.TopicData topic in body.Topics)
         {
@@ -39,6 +40,7 @@ internal sealed class DescribeQuorumHandler(GatewayServices services)
                 state ??= await Services.Node.DescribeMetadataQuorumAsync().ConfigureAwait(false);
                 if (!state.Leader.IsSome) return Refused(KafkaError.NotLeaderOrFollower, "the metadata has no leader at the moment");
                 answered.Partitions.Add(Describe(state));
+                await answer.CountAsync(answered.Partitions[^1].Write).ConfigureAwait(false);
             }
 
             response.Topics.Add(answered);

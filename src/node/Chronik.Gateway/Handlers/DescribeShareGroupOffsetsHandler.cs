@@ -32,9 +32,15 @@ internal sealed class DescribeShareGroupOffsetsHandler(GatewayServices services)
         DescribeShareGroupOffsetsRequest body, Request request)
     {
         DescribeShareGroupOffsetsResponse response = new();
+        LongAnswer answer = new(request);
         foreach (DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup group in body.Groups)
-            response.Groups.AddRange(
-                (await AskCoordinatorAsync(group.GroupId, new() { Groups = [group] }, request).ConfigureAwait(false)).Groups);
+        {
+            DescribeShareGroupOffsetsResponse part =
+                await AskCoordinatorAsync(group.GroupId, new() { Groups = [group] }, request).ConfigureAwait(false);
+            await answer.CountAsync(part.Write).ConfigureAwait(false);
+            response.Groups.AddRange(part.Groups);
+        }
+
         return response;
     }
 

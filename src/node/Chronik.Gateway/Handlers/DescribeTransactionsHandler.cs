@@ -26,11 +26,13 @@ internal sealed class DescribeTransactionsHandler(GatewayServices services)
     protected override async ValueTask<DescribeTransactionsResponse> HandleAsync(DescribeTransactionsRequest body, Request request)
     {
         DescribeTransactionsResponse response = new();
+        LongAnswer answer = new(request);
         foreach (string id in body.TransactionalIds)
         {
             DescribeTransactionsRequest forId = new() { TransactionalIds = [id] };
-            response.TransactionStates.AddRange(
-                (await AskCoordinatorAsync(id, forId, request.Version).ConfigureAwait(false)).TransactionStates);
+            DescribeTransactionsResponse part = await AskCoordinatorAsync(id, forId, request.Version).ConfigureAwait(false);
+            await answer.CountAsync(part.Write).ConfigureAwait(false);
+            response.TransactionStates.AddRange(part.TransactionStates);
         }
 
         return response;

@@ -29,6 +29,7 @@ internal sealed class DescribeWaitingHandler(GatewayServices services)
         if (!Services.Node.Metadata.Topics.TryGetValue(body.Topic, out TopicImage? topic))
             return Failure(body, request, KafkaError.UnknownTopicOrPartition);
         DescribeWaitingResponse answer = new() { IsSchedule = ScheduleConfigs.TargetOf(topic.Configs) is not null };
+        LongAnswer size = new(request);
         foreach (int number in body.Partitions.Distinct())
         {
             (Partition? partition, KafkaError error) = Services.Node.FindLocalPartition(body.Topic, number);
@@ -36,6 +37,7 @@ internal sealed class DescribeWaitingHandler(GatewayServices services)
             int maxRecords = Math.Clamp(body.MaxRecords, 0, RecordsMax);
             if (await partition.DescribeSendersAsync(maxRecords).ConfigureAwait(false) is not { } senders)
                 return Failure(body, request, KafkaError.NotLeaderOrFollower);
+            int counted = answer.Backlogs.Count;
             answer.Backlogs.AddRange(senders.Select(sender => new DescribeWaitingResponse.Backlog
             {
                 Partition = number,
@@ -44,6 +46,7 @@ internal sealed class DescribeWaitingHandler(GatewayServices services)
                 Problem = sender.Problem,
                 Next = [.. sender.Next.Select(due => new DescribeWaitingResponse.DueRecord { DueMs = due.DueMs, Offset = due.Offset })],
             }));
+            for (; counted < answer.Backlogs.Count; counted++) await size.CountAsync(answer.Backlogs[counted].Write).ConfigureAwait(false);
         }
 
         return answer;

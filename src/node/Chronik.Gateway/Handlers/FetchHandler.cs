@@ -88,8 +88,8 @@ internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandle
             items = [.. session.Items];
         }
 
-        // Do not keep a session without partitions, or with more than the limit.
-        if (empty || items.Count > Services.Limits.FetchSessionPartitions)
+        // Do not keep a session without partitions, or with more than the limits allow.
+        if (empty || items.Count > Services.Limits.FetchSessionPartitions || !session.TryReserve())
         {
             Services.Sessions.Close(session.Id);
             session = null;

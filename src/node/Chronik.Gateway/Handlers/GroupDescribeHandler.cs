@@ -33,9 +33,12 @@ internal abstract class GroupDescribeHandler<TRequest, TResponse, TGroup>(Gatewa
     protected sealed override async ValueTask<TResponse> HandleAsync(TRequest body, Request request)
     {
         TResponse response = new();
+        LongAnswer answer = new(request);
         foreach (string groupId in GroupIdsOf(body))
         {
-            foreach (TGroup group in GroupsOf(await AskCoordinatorAsync(groupId, RequestFor(groupId), request).ConfigureAwait(false)))
+            TResponse part = await AskCoordinatorAsync(groupId, RequestFor(groupId), request).ConfigureAwait(false);
+            await answer.CountAsync(part.Write).ConfigureAwait(false);
+            foreach (TGroup group in GroupsOf(part))
             {
                 AddOperations(body, request, group);
                 bool isHidden = Services.Access.IsUsed

@@ -60,10 +60,10 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
             if (topic.Name is not { } name || topic.TopicId != Guid.Empty || image.Topics.ContainsKey(name)) continue;
             if (SchemasTopic.IsOfRegistry(name, Services.Node.Settings)) continue; // The registry creates it, with enough replicas.
             bool mayBeCreated = TopicNames.Refusal(name) is null && !TopicNames.IsInternal(name);
-            if (mayBeCreated && !missing.Contains(name)) missing.Add(name);
+            if (mayBeCreated) missing.Add(name);
         }
 
-        return missing;
+        return [.. missing.Distinct()];
     }
 
     private async ValueTask<MetadataResponse> CreateAndAnswerAsync(MetadataRequest body, Request request, List<string> missing)
@@ -107,7 +107,8 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
             return response;
         }
 
-        foreach (MetadataRequest.MetadataRequestTopic asked in body.Topics)
+        // Each topic is described once, as in Kafka. So no request gets more than the whole cluster.
+        foreach (MetadataRequest.MetadataRequestTopic asked in body.Topics.DistinctBy(KeyOf))
             response.Topics.Add(Find(asked, image, request, withOperations, states, refused));
         return response;
     }
@@ -171,6 +172,9 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
 
         return described;
     }
+
+    private static (Guid Id, string? Name) KeyOf(MetadataRequest.MetadataRequestTopic topic) =>
+        (topic.TopicId, topic.TopicId == Guid.Empty ? topic.Name : null);
 
     // Only version 12 and later allow a null name.
     private static MetadataResponse.MetadataResponseTopic Refused(string? name, TopicId id, KafkaError error, short version) =>

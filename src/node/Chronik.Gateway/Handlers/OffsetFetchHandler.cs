@@ -45,7 +45,8 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
 
     private async ValueTask<OffsetFetchResponse> AskCoordinatorsAsync(OffsetFetchRequest body, Request request)
     {
-        if (request.Version < FirstVersionWithGroups) return await AskCoordinatorAsync(body.GroupId, body, request).ConfigureAwait(false);
+        LongAnswer size = new(request);
+        if (request.Version < FirstVersionWithGroups) return await AskAndCountAsync(body.GroupId, body).ConfigureAwait(false);
         OffsetFetchResponse response = new();
         foreach (OffsetFetchRequest.OffsetFetchRequestGroup group in body.Groups)
         {
@@ -53,7 +54,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
                 ? ResolveIdsAndRemoveUnknown(group)
                 : [];
             OffsetFetchRequest forGroup = new() { Groups = [group], RequireStable = body.RequireStable };
-            OffsetFetchResponse answer = await AskCoordinatorAsync(group.GroupId, forGroup, request).ConfigureAwait(false);
+            OffsetFetchResponse answer = await AskAndCountAsync(group.GroupId, forGroup).ConfigureAwait(false);
             foreach (OffsetFetchResponse.OffsetFetchResponseGroup part in answer.Groups)
             {
                 if (request.Version >= FirstVersionWithTopicIds) FillIdsAndRemoveDeleted(part);
@@ -63,6 +64,13 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
         }
 
         return response;
+
+        async ValueTask<OffsetFetchResponse> AskAndCountAsync(string groupId, OffsetFetchRequest question)
+        {
+            OffsetFetchResponse answer = await AskCoordinatorAsync(groupId, question, request).ConfigureAwait(false);
+            await size.CountAsync(answer.Write).ConfigureAwait(false);
+            return answer;
+        }
     }
 
     private static void AuthorizeTopics(OffsetFetchRequest body, RequestAccess<OffsetFetchResponse> access)
@@ -129,7 +137,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
             else unknown.Add(Refused(topic, KafkaError.UnknownTopicId));
         }
 
-        group.Topics?.RemoveAll(topic => unknown.Exists(refused => refused.TopicId == topic.TopicId));
+        group.Topics?.RemoveAll(topic => !image.TopicsById.ContainsKey(new TopicId(topic.TopicId)));
         return unknown;
     }
 

@@ -17,11 +17,14 @@ internal sealed class ReadKeyHandler(GatewayServices services) : ApiHandler<Read
     protected override void Authorize(ReadKeyRequest body, RequestAccess<ReadKeyResponse> access) =>
         access.Require(AclOperation.Read, AclResource.Topic(body.Topic));
 
-    protected override ValueTask<ReadKeyResponse> HandleAsync(ReadKeyRequest body, Request request)
+    protected override async ValueTask<ReadKeyResponse> HandleAsync(ReadKeyRequest body, Request request)
     {
         (Partition? partition, KafkaError error) = Services.Node.FindLocalPartition(body.Topic, body.Partition);
-        if (partition is null) return new(KeyReader.Refused(error, null));
-        return new(KeyReader.ReadAsync(body, partition, Services.Node.Metadata, Services.Time));
+        if (partition is null) return KeyReader.Refused(error, null);
+        ReadKeyResponse response =
+            await KeyReader.ReadAsync(body, partition, Services.Node.Metadata, Services.Time, request.ReserveAsync).ConfigureAwait(false);
+        request.KeepMemory(response.Batches.Length);
+        return response;
     }
 
     protected override ReadKeyResponse Failure(ReadKeyRequest body, Request request, KafkaError error) => KeyReader.Refused(error, null);

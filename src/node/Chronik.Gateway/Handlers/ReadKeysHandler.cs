@@ -17,11 +17,14 @@ internal sealed class ReadKeysHandler(GatewayServices services) : ApiHandler<Rea
     protected override void Authorize(ReadKeysRequest body, RequestAccess<ReadKeysResponse> access) =>
         access.Require(AclOperation.Read, AclResource.Topic(body.Topic));
 
-    protected override ValueTask<ReadKeysResponse> HandleAsync(ReadKeysRequest body, Request request)
+    protected override async ValueTask<ReadKeysResponse> HandleAsync(ReadKeysRequest body, Request request)
     {
         (Partition? partition, KafkaError error) = Services.Node.FindLocalPartition(body.Topic, body.Partition);
-        if (partition is null) return new(KeyReader.RefusedAll(error, null));
-        return new(KeyReader.ReadAsync(body, partition, Services.Node.Metadata, Services.Time));
+        if (partition is null) return KeyReader.RefusedAll(error, null);
+        ReadKeysResponse response =
+            await KeyReader.ReadAsync(body, partition, Services.Node.Metadata, Services.Time, request.ReserveAsync).ConfigureAwait(false);
+        request.KeepMemory(response.Answers.Sum(part => (long)part.Batches.Length));
+        return response;
     }
 
     protected override ReadKeysResponse Failure(ReadKeysRequest body, Request request, KafkaError error) =>

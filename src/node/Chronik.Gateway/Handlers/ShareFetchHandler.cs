@@ -30,7 +30,12 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         ShareMember member = new(body.MemberId, request.Connection.Id) { KeepsLocks = body.KeepsLocks };
         (ShareSession? session, KafkaError error) =
             Services.ShareSessions.FindOrOpen(body.GroupId, member, body.ShareSessionEpoch, mayOpen: true);
-        if (error == KafkaError.ShareSessionLimitReached) return RefuseAtLimitAsync(body, request);
+        if (error == KafkaError.ShareSessionLimitReached)
+        {
+            string limit = $"{Services.Limits.ShareSessions} members of share groups read from this broker, its limit.";
+            return RefuseAtLimitAsync(body, request, limit);
+        }
+
         if (session is null) return new(Refused(error));
         Update(session, body);
         if (session.Partitions.Count > Services.Limits.FetchSessionPartitions)
@@ -38,6 +43,13 @@ internal sealed class ShareFetchHandler(GatewayServices services)
             Services.ShareSessions.Close(request.Connection.Id); // Otherwise the session could grow with each refused request.
             string limit = $"A session may have {Services.Limits.FetchSessionPartitions} partitions, not {session.Partitions.Count}.";
             return new(Refused(KafkaError.InvalidRequest, limit));
+        }
+
+        if (!session.TryReserve())
+        {
+            Services.ShareSessions.Close(request.Connection.Id);
+            string limit = $"The share sessions of this broker have used up their {Services.Limits.SessionMemory} bytes, 1/16 of its heap.";
+            return RefuseAtLimitAsync(body, request, limit);
         }
 
         return FetchAsync(body, request, session, config, acknowledged);
@@ -49,12 +61,11 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         new() { ErrorCode = (short)error, ErrorMessage = message };
 
     /// <summary>The client asks again as soon as it is refused. So the refusal takes as long as a fetch without records.</summary>
-    private async ValueTask<ShareFetchResponse> RefuseAtLimitAsync(ShareFetchRequest body, Request request)
+    private async ValueTask<ShareFetchResponse> RefuseAtLimitAsync(ShareFetchRequest body, Request request, string limit)
     {
         using ResponseDelay delay = new(TimeSpan.FromMilliseconds(Math.Max(0, body.MaxWaitMs)), Services.Time);
         request.Operation = delay;
         await delay.Completion.ConfigureAwait(false);
-        string limit = $"{Services.Limits.ShareSessions} members of share groups read from this broker, its limit.";
         return Refused(KafkaError.ShareSessionLimitReached, limit);
     }
 
@@ -102,12 +113,14 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         List<(PartitionId PartitionId, Task<KafkaError> Result)> acknowledging =
             [.. acknowledged.Select(entry => (entry.Key, partitions.AcknowledgeAsync(entry.Key, entry.Value, config)))];
         bool isFinal = body.ShareSessionEpoch == ShareSessions.FinalEpoch;
+        PendingResponse? acquired = null;
         // A renewal acquires no records: waiting for them would use up the renewed acquisition locks.
         if (!isFinal && !body.IsRenewAck)
         {
             using ShareFetchOperation operation = new(Services, body, request, session, config, ResponseFor);
             request.Operation = operation;
             await operation.RunAsync(partitions).ConfigureAwait(false);
+            acquired = operation.Response;
         }
 
         foreach ((PartitionId partitionId, Task<KafkaError> result) in acknowledging)
@@ -127,6 +140,7 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         // LeaderOf has collected the address of each leader that it returned.
         foreach (BrokerAddress leader in partitions.Leaders)
             response.NodeEndpoints.Add(new() { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack });
+        request.Acquired = acquired; // Only now: after an exception, the client would get an error without the records.
         return response;
 
         ShareFetchResponse.PartitionData ResponseFor(PartitionId partitionId)

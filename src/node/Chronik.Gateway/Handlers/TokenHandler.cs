@@ -19,7 +19,7 @@ internal abstract class TokenHandler<TRequest, TResponse>(GatewayServices servic
 
     public sealed override void Handle(Request request)
     {
-        TRequest body = request.Decode<TRequest>();
+        if (request.TryStart<TRequest>() is not { } body) return;
         bool isProved = request.Connection.Principal != Principal.Anonymous && request.Connection.Login?.IsByToken != true;
         if (!isProved) request.Complete(Failure(KafkaError.DelegationTokenRequestNotAllowed));
         else if (Services.Settings.Tokens is null) request.Complete(Failure(KafkaError.DelegationTokenAuthDisabled));

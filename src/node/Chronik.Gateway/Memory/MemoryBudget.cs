@@ -1,23 +1,31 @@
+using System.Numerics;
+
 namespace Chronik.Gateway.Memory;
 
-/// <summary>Request memory that one request holds.</summary>
-/// <param name="IsReserve">True for the reserve, which only one request can hold.</param>
-internal readonly record struct MemoryLease(long Bytes, bool IsReserve);
-
-/// <summary>The memory that all requests of the node share. Requests wait for room in order of arrival. Thread-safe.</summary>
+/// <summary>Memory that all connections share. A <see cref="MemoryLease"/> holds a part, or waits for one. Thread-safe.</summary>
 /// <remarks>
-/// Requests take memory in steps, as their bytes arrive. So requests that are half there could wait for each other forever. To prevent
-/// that, a reserve is large enough for one whole request: when no waiting request fits, the first one gets the reserve.
-/// Invariants: 0 &lt;= InUse &lt;= Limit; at most one lease is the reserve.
+/// The shared part goes to the smallest waiter first, and each lease leaves room for smaller ones. So a flood of large requests does not
+/// delay a heartbeat.
+/// <para>
+/// Leases grow in steps, so they could wait for each other forever, and a large one could starve. The reserve prevents both: when no waiter
+/// fits, the oldest gets the reserve, and then grows without waiting. Only one lease has the reserve at a time.
+/// </para>
 /// </remarks>
 /// <param name="limit">In bytes, with the reserve.</param>
-/// <param name="reserve">The part of the limit that is kept for one whole request.</param>
+/// <param name="reserve">The part of the limit that is kept for the largest lease.</param>
 internal sealed class MemoryBudget(long limit, long reserve)
 {
+    // A lease leaves this multiple of its size free, but at most an eighth of the shared part.
+    private const int HeadroomFactor = 16;
+
     private readonly Lock _lock = new();
-    private readonly LinkedList<Waiter> _waiters = new();
-    private long _inUse;
-    private long _reserveInUse;
+    private readonly SortedSet<Waiter> _byAge = new(Comparer<Waiter>.Create((a, b) => a.Arrival.CompareTo(b.Arrival)));
+    private readonly SortedSet<Waiter> _bySize =
+        new(Comparer<Waiter>.Create((a, b) => (SizeClassOf(a.Bytes), a.Arrival).CompareTo((SizeClassOf(b.Bytes), b.Arrival))));
+
+    private long _arrivals;
+    private long _sharedInUse;
+    private MemoryLease? _reserveHolder;
 
     public long Limit => limit;
 
@@ -25,100 +33,136 @@ internal sealed class MemoryBudget(long limit, long reserve)
     {
         get
         {
-            lock (_lock) return _inUse + _reserveInUse;
+            lock (_lock) return _sharedInUse + (_reserveHolder?.Bytes ?? 0);
         }
     }
 
-    /// <summary>True while requests wait for memory.</summary>
     public bool HasWaiters
     {
         get
         {
-            lock (_lock) return _waiters.Count > 0;
+            lock (_lock) return _byAge.Count > 0;
         }
     }
 
-    /// <summary>Returns false when there is no room, or when other requests are waiting already.</summary>
-    public bool TryTake(long bytes)
+    private long Shared => limit - reserve;
+
+    /// <summary>A lease without memory.</summary>
+    public MemoryLease NewLease() => new(this);
+
+    public bool IsReserve(MemoryLease lease)
+    {
+        lock (_lock) return _reserveHolder == lease;
+    }
+
+    public bool TryGrow(MemoryLease lease, long bytes)
     {
         lock (_lock)
         {
-            if (_waiters.Count > 0 || _inUse + bytes > limit - reserve) return false;
-            _inUse += bytes;
+            if (lease.IsDisposed) return false;
+            if (bytes <= lease.Bytes) return true;
+            bool isItsTurn = _bySize.Count == 0 || SizeClassOf(bytes) < SizeClassOf(_bySize.Min!.Bytes);
+            if (_reserveHolder != lease && !(isItsTurn && Fits(bytes, held: lease.Bytes))) return false;
+            Change(lease, bytes);
             return true;
         }
     }
 
-    /// <summary>Waits until there is room.</summary>
-    /// <param name="bytes">The size of the next step.</param>
-    /// <param name="whole">The size of the whole request, which is granted if the request gets the reserve.</param>
-    /// <param name="cancellation">Ends the wait; then no memory was taken.</param>
-    public async ValueTask<MemoryLease> TakeAsync(long bytes, long whole, CancellationToken cancellation)
+    public Task<bool> GrowAsync(MemoryLease lease, long bytes)
     {
-        if (TryTake(bytes)) return new MemoryLease(bytes, IsReserve: false);
-        LinkedListNode<Waiter> node;
         lock (_lock)
         {
-            node = _waiters.AddLast(new Waiter(bytes, whole));
-            GrantWaitersThatFit();
+            if (TryGrow(lease, bytes) || lease.IsDisposed) return Task.FromResult(!lease.IsDisposed);
+            Model.Invariant.Require(lease.Waiter is null);
+            Waiter waiter = new(lease, bytes, _arrivals++);
+            lease.Waiter = waiter;
+            _byAge.Add(waiter);
+            _bySize.Add(waiter);
+            GrantWaiters();
+            return waiter.Granted.Task;
         }
+    }
 
-        using CancellationTokenRegistration registration = cancellation.Register(() => Abandon(node, cancellation));
-        return await node.Value.Granted.Task.ConfigureAwait(false);
+    public void Resize(MemoryLease lease, long bytes)
+    {
+        lock (_lock)
+        {
+            if (lease.IsDisposed) return;
+            Change(lease, bytes);
+            GrantWaiters();
+        }
+    }
+
+    public void CancelWait(MemoryLease lease)
+    {
+        lock (_lock)
+        {
+            if (lease.Waiter is not { } waiter) return;
+            EndWait(waiter, isGranted: false);
+            GrantWaiters();
+        }
     }
 
     public void Return(MemoryLease lease)
     {
         lock (_lock)
         {
-            if (lease.IsReserve) _reserveInUse -= lease.Bytes;
-            else _inUse -= lease.Bytes;
-            Model.Invariant.Require(_inUse >= 0 && _reserveInUse >= 0);
-            GrantWaitersThatFit();
+            if (lease.Waiter is { } waiter) EndWait(waiter, isGranted: false);
+            Change(lease, 0);
+            lease.IsDisposed = true;
+            if (_reserveHolder == lease) _reserveHolder = null;
+            GrantWaiters();
         }
     }
 
-    private void GrantWaitersThatFit()
+    private static int SizeClassOf(long bytes) => BitOperations.Log2((ulong)bytes);
+
+    private bool Fits(long bytes, long held) => _sharedInUse - held + bytes + Math.Min(HeadroomFactor * bytes, Shared / 8) <= Shared;
+
+    private void Change(MemoryLease lease, long bytes)
     {
-        while (_waiters.First is { } first)
+        if (_reserveHolder != lease) _sharedInUse += bytes - lease.Bytes;
+        lease.Bytes = bytes;
+    }
+
+    private void GrantWaiters()
+    {
+        while (_byAge.Count > 0)
         {
-            Waiter waiter = first.Value;
-            MemoryLease lease;
-            if (_inUse + waiter.Bytes <= limit - reserve)
+            Waiter next = _bySize.Min!;
+            if (!Fits(next.Bytes, held: next.Lease.Bytes))
             {
-                lease = new MemoryLease(waiter.Bytes, IsReserve: false);
-                _inUse += waiter.Bytes;
-            }
-            else if (_reserveInUse == 0)
-            {
-                lease = new MemoryLease(waiter.Whole, IsReserve: true);
-                _reserveInUse = waiter.Whole;
-            }
-            else
-            {
-                return;
+                if (!TryFreeReserve()) return;
+                next = _byAge.Min!;
+                Change(next.Lease, 0);
+                _reserveHolder = next.Lease;
             }
 
-            _waiters.RemoveFirst();
-            waiter.Granted.TrySetResult(lease);
+            Change(next.Lease, next.Bytes);
+            EndWait(next, isGranted: true);
         }
     }
 
-    private void Abandon(LinkedListNode<Waiter> node, CancellationToken cancellation)
+    // A small lease may last long, as that of a member during a rebalance. It moves to the shared part as soon as it fits there.
+    private bool TryFreeReserve()
     {
-        lock (_lock)
-        {
-            // A waiter that has left the list was granted its memory.
-            if (node.List is null) return;
-            _waiters.Remove(node);
-            GrantWaitersThatFit();
-        }
-
-        node.Value.Granted.TrySetCanceled(cancellation);
+        if (_reserveHolder is not { } holder) return true;
+        if (!Fits(holder.Bytes, held: 0)) return false;
+        _reserveHolder = null;
+        _sharedInUse += holder.Bytes;
+        return true;
     }
 
-    private sealed record Waiter(long Bytes, long Whole)
+    private void EndWait(Waiter waiter, bool isGranted)
     {
-        public TaskCompletionSource<MemoryLease> Granted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _byAge.Remove(waiter);
+        _bySize.Remove(waiter);
+        waiter.Lease.Waiter = null;
+        waiter.Granted.SetResult(isGranted);
+    }
+
+    internal sealed record Waiter(MemoryLease Lease, long Bytes, long Arrival)
+    {
+        public TaskCompletionSource<bool> Granted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Chronik.Gateway.Clients;
+using Chronik.Gateway.Memory;
 using Chronik.Gateway.Transport;
 using Chronik.Model;
 using Chronik.Protocol;
@@ -25,10 +26,8 @@ internal sealed class ClientLogin
 {
     private const int LengthPrefixBytes = sizeof(int);
     private const int HeaderBytesMin = 8; // Key, version and correlation id.
-    private const int InitialBufferBytes = 1 << 10;
-
-    /// <summary>Kafka's sasl.server.max.receive.size.</summary>
-    private const int FrameBytesMax = 512 << 10;
+    private const int InitialBufferBytes = 2 << 10; // A part of each connection's own memory. Only longer requests may have to wait.
+    private const int FrameBytesMax = GatewayLimits.LoginRequestBytes;
 
     private static readonly TimeSpan LoginTimeout = TimeSpan.FromSeconds(10);
 
@@ -74,7 +73,8 @@ internal sealed class ClientLogin
         {
             while (!_session.IsLoggedIn)
             {
-                if (await ReadFrameAsync(timeout.Token).ConfigureAwait(false) is not { } frame) return false;
+                using MemoryLease memory = Services.LoginMemory.NewLease();
+                if (await ReadFrameAsync(memory, timeout.Token).ConfigureAwait(false) is not { } frame) return false;
 
                 // The socket's thread reads for other connections, too, and checking a password takes milliseconds.
                 byte[]? answer = await Task.Run(() => Answer(frame, apiVersions), CancellationToken.None).ConfigureAwait(false);
@@ -202,11 +202,11 @@ internal sealed class ClientLogin
     /// <summary>
     /// The next request without its length prefix; null when the client has closed the connection, or speaks another protocol.
     /// </summary>
-    private async Task<byte[]?> ReadFrameAsync(CancellationToken cancellation)
+    private async Task<byte[]?> ReadFrameAsync(MemoryLease memory, CancellationToken cancellation)
     {
-        if (await ReadAsync(LengthPrefixBytes, cancellation).ConfigureAwait(false) is not { } bytes) return null;
+        if (await ReadAsync(LengthPrefixBytes, memory, cancellation).ConfigureAwait(false) is not { } bytes) return null;
         int size = BinaryPrimitives.ReadInt32BigEndian(bytes);
-        if (size is >= 0 and <= FrameBytesMax) return await ReadAsync(size, cancellation).ConfigureAwait(false);
+        if (size is >= 0 and <= FrameBytesMax) return await ReadAsync(size, memory, cancellation).ConfigureAwait(false);
         Services.Metrics.CountError("framing");
         LogFailure(ForeignProtocol.Describe(bytes, hasLogin: true)
             ?? $"{size} bytes are too many before a login: at most {FrameBytesMax}");
@@ -214,14 +214,20 @@ internal sealed class ClientLogin
     }
 
     /// <summary>Memory grows with the bytes that arrive, not with the announced size.</summary>
-    private async Task<byte[]?> ReadAsync(int count, CancellationToken cancellation)
+    private async Task<byte[]?> ReadAsync(int count, MemoryLease memory, CancellationToken cancellation)
     {
         byte[] bytes = new byte[Math.Min(count, InitialBufferBytes)];
         for (int filled = 0; filled < count;)
         {
             System.IO.Pipelines.ReadResult result = await _connection.Input.ReadAsync(cancellation).ConfigureAwait(false);
             int more = (int)Math.Min(result.Buffer.Length, count - filled);
-            if (filled + more > bytes.Length) Array.Resize(ref bytes, Math.Min(count, Math.Max(2 * bytes.Length, filled + more)));
+            if (filled + more > bytes.Length)
+            {
+                int length = Math.Min(count, Math.Max(2 * bytes.Length, filled + more));
+                await memory.GrowToAsync(length).WaitAsync(cancellation).ConfigureAwait(false);
+                Array.Resize(ref bytes, length);
+            }
+
             ReadOnlySequence<byte> taken = result.Buffer.Slice(0, more);
             taken.CopyTo(bytes.AsSpan(filled));
             filled += more;

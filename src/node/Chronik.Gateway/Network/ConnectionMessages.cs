@@ -14,6 +14,12 @@ internal sealed class ConnectionAborted : IDeadLetterSuppression
     public static readonly ConnectionAborted Instance = new();
 }
 
+/// <summary>Requests wait for answer memory. Repeated as long as they do.</summary>
+internal sealed class AnswerMemoryIsShort : IDeadLetterSuppression
+{
+    public static readonly AnswerMemoryIsShort Instance = new();
+}
+
 internal sealed class InputEnded : IDeadLetterSuppression
 {
     /// <summary>The client closed its side between two requests. Its earlier requests are still answered.</summary>

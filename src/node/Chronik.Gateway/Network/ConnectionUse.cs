@@ -28,14 +28,10 @@ internal sealed class ConnectionUse
     {
         if (request.IsDecoded && MayChangeName(request)) Rename(request);
         if (request.PauseMs > 0) _table.NotePause(_counter, TimeSpan.FromMilliseconds(request.PauseMs));
-        _counter.Count(LengthPrefixBytes + request.Size, bytesOut, request.IsDone ? ErrorOf(request) : KafkaError.None);
+        _counter.Count(LengthPrefixBytes + request.Size, bytesOut, request.IsDone ? request.Error : KafkaError.None);
     }
 
     public void Close() => _table.Close(_counter);
-
-    // A client reports a closed connection as a network error.
-    private static KafkaError ErrorOf(Request request) =>
-        request.CloseReason is null ? ResponseErrors.FirstIn(request.Response) : KafkaError.NetworkException;
 
     private bool MayChangeName(Request request) => request.Api == ApiKey.ApiVersions || !IsCurrent(request.ClientId);
 

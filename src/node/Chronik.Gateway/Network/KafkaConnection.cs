@@ -4,7 +4,6 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
-using Chronik.Broker.Fitness;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Forwarding;
@@ -39,6 +38,7 @@ internal sealed class KafkaConnection
     private const int RequestHeaderMinimum = 8;
     private const int FirstBlockBytes = 64 << 10;
     private const int GrowthFactor = 4;
+    private const int UsualRequestBytesMax = 1 << 20; // The default limit of Kafka's clients.
 
     private readonly ConnectionContext _context;
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -47,7 +47,7 @@ internal sealed class KafkaConnection
     private Forwarder? _forwarder;
     private OrderedWork? _waitingProduces;
     private PooledBuffer? _body;
-    private MemoryLease _bodyMemory;
+    private MemoryLease? _bodyMemory;
     private volatile bool _waitsForMemory;
     private long _arrivingSinceMs;
     private int _requestBytes; // The length of the request that is arriving; 0 between requests.
@@ -133,9 +133,6 @@ internal sealed class KafkaConnection
     public ConnectionQuota Quota { get; }
 
     public StaleAnswers StaleAnswers { get; }
-
-    /// <summary>The present step of the connection's actor. For its thread.</summary>
-    public RunningSteps.Step Step { get; set; }
 
     /// <summary>Created on first use. For the connection actor's thread.</summary>
     public Forwarder Forwarder => _forwarder ??= new Forwarder(Services, Abort);
@@ -260,13 +257,6 @@ internal sealed class KafkaConnection
         Post(ConnectionAborted.Instance);
         _context.Abort(new ConnectionAbortedException(reason));
         _closing.Cancel();
-    }
-
-    /// <summary>Ends the connection because other connections need the memory that its large requests or answers hold.</summary>
-    public void CloseForAnswerMemory()
-    {
-        Log.NotReading(Services.Log, Remote, Services.Limits.MaxAnswerMemory);
-        Abort("held a large request or answer while memory was short");
     }
 
     /// <summary>Cancelled when the server stops.</summary>
@@ -397,27 +387,22 @@ internal sealed class KafkaConnection
         return true;
     }
 
-    // Memory grows with the bytes that arrived, not with the announced size: first one block, then four times the bytes so far. A request
-    // that had to wait for memory may get enough for all of it at once.
+    // Memory grows with the bytes that arrived, not with the announced size: first one block, then four times the bytes so far.
     private async ValueTask GrowBodyAsync(long available)
     {
         int length = (int)Math.Min(_requestBytes, Math.Max(FirstBlockBytes, GrowthFactor * (_receivedBytes + available)));
-        long bytes = BufferPool.BlockBytes(length);
-        MemoryBudget memory = Services.RequestMemory;
-        MemoryLease lease;
-        if (memory.TryTake(bytes))
+        _bodyMemory ??= Services.RequestMemory.NewLease();
+        if (!_bodyMemory.TryGrowTo(BufferPool.BlockBytes(length)))
         {
-            lease = new MemoryLease(bytes, IsReserve: false);
-        }
-        else
-        {
+            // A usual request waits only once, for its whole size. Otherwise halves of requests could fill the memory.
+            length = Math.Min(_requestBytes, Math.Max(length, UsualRequestBytesMax));
             _waitsForMemory = true;
             Services.Metrics.CountThrottle("memory");
-            lease = await memory.TakeAsync(bytes, BufferPool.BlockBytes(_requestBytes), _closing.Token).ConfigureAwait(false);
+            await _bodyMemory.GrowToAsync(BufferPool.BlockBytes(length)).WaitAsync(_closing.Token).ConfigureAwait(false);
             // Count only the time in which the request holds memory that others need, not its own wait.
             Volatile.Write(ref _arrivingSinceMs, Environment.TickCount64);
             _waitsForMemory = false;
-            if (lease.IsReserve) length = _requestBytes;
+            if (_bodyMemory.IsReserve && _bodyMemory.TryGrowTo(BufferPool.BlockBytes(_requestBytes))) length = _requestBytes;
         }
 
         PooledBuffer larger = Services.Buffers.Rent(length);
@@ -425,11 +410,9 @@ internal sealed class KafkaConnection
         {
             smaller.Span[.._receivedBytes].CopyTo(larger.Span);
             smaller.Release();
-            memory.Return(_bodyMemory);
         }
 
         _body = larger;
-        _bodyMemory = lease;
     }
 
     private void CopyToBody(ref ReadOnlySequence<byte> unread)
@@ -442,8 +425,9 @@ internal sealed class KafkaConnection
 
     private void Deliver(IActorRef actor)
     {
-        Request request = new(this, _body!, _bodyMemory, _requestBytes);
+        Request request = new(this, _body!, _bodyMemory!, _requestBytes);
         _body = null;
+        _bodyMemory = null;
         _requestBytes = 0;
         Volatile.Write(ref _arrivingSinceMs, 0);
         _receivedBytes = 0;
@@ -453,9 +437,8 @@ internal sealed class KafkaConnection
 
     private void DropBody()
     {
-        if (_body is not { } body) return;
+        _body?.Release();
         _body = null;
-        body.Release();
-        Services.RequestMemory.Return(_bodyMemory);
+        _bodyMemory?.Dispose();
     }
 }

@@ -8,8 +8,6 @@ namespace Chronik.Gateway.Network;
 /// </remarks>
 internal sealed class PipeResponseSender(PipeWriter output, Action requestPump) : ResponseSender
 {
-    private const int FlushBytes = 64 << 10;
-
     private readonly Queue<Request> _queue = new();
     private readonly List<Request> _writing = [];
     private Task? _write;
@@ -56,11 +54,11 @@ internal sealed class PipeResponseSender(PipeWriter output, Action requestPump) 
             {
                 for (int done = 0; done < part.Length;)
                 {
-                    int count = Math.Min(part.Length - done, FlushBytes - unflushedBytes);
+                    int count = Math.Min(part.Length - done, BufferBytes - unflushedBytes);
                     Write(part, done, count);
                     done += count;
                     unflushedBytes += count;
-                    if (unflushedBytes < FlushBytes) continue;
+                    if (unflushedBytes < BufferBytes) continue;
                     await FlushAsync().ConfigureAwait(false);
                     unflushedBytes = 0;
                 }
@@ -82,5 +80,6 @@ internal sealed class PipeResponseSender(PipeWriter output, Action requestPump) 
     {
         FlushResult result = await output.FlushAsync().ConfigureAwait(false);
         if (result.IsCompleted || result.IsCanceled) throw new IOException("the transport was closed");
+        CompletedSends++;
     }
 }

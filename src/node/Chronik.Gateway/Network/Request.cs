@@ -2,10 +2,13 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Akka.Event;
+using Chronik.Gateway.Clients;
 using Chronik.Gateway.FatalAnswers;
+using Chronik.Gateway.Handlers;
 using Chronik.Gateway.Memory;
 using Chronik.Model;
 using Chronik.Protocol;
+using Chronik.Replication;
 
 namespace Chronik.Gateway.Network;
 
@@ -15,7 +18,8 @@ namespace Chronik.Gateway.Network;
 /// </summary>
 /// <remarks>
 /// The request holds its frame, which counts as request memory, until it is answered or given up. A decoded message that points into the
-/// frame stays valid that long. The response must not point into the frame.
+/// frame stays valid that long. The response must not point into the frame. The decoded message and the response count as answer memory,
+/// from the request's start until the response was sent.
 /// </remarks>
 internal sealed class Request : IDeadLetterSuppression
 {
@@ -25,9 +29,8 @@ internal sealed class Request : IDeadLetterSuppression
     private const int AwaitingAnswer = 1;
     private const int Done = 2;
 
-    // Estimated bytes for one array element of a request: its object, and its part of the handler's work and of the
-    // answer. Roughly measured.
-    private const int BytesPerElement = 256;
+    private const int OwnBytes = 2 << 10; // This object, its handler's work, and a short response.
+    private const int MeasuredFromBytes = 1 << 20;
 
     private readonly MemoryLease _frameMemory;
     private readonly long _receivedAt = Stopwatch.GetTimestamp();
@@ -36,13 +39,15 @@ internal sealed class Request : IDeadLetterSuppression
     private IResponseSource? _source;
     private int _state;
     private bool _isNotified;
-    private AnswerLeases _answerMemory;
+    private long _decodedBytes;
+    private KafkaError? _error;
+    private List<MemoryLease>? _forwardedMemory;
 
     /// <summary>Takes over the reader's reference to the frame.</summary>
     public Request(KafkaConnection connection, PooledBuffer frame, MemoryLease lease, int size)
     {
         _frameMemory = lease;
-        _answerMemory = new AnswerLeases(connection);
+        AnswerMemory = connection.Services.AnswerMemory.NewLease();
         Connection = connection;
         _frame = frame;
         Size = size;
@@ -91,10 +96,21 @@ internal sealed class Request : IDeadLetterSuppression
     /// <summary>Bytes of request memory.</summary>
     public long HeldBytes => _frameMemory.Bytes;
 
+    public MemoryLease AnswerMemory { get; private set; }
+
+    /// <summary>When the request got its answer memory, by <see cref="GatewayServices.Time"/>; null while it waits.</summary>
+    public long? StartedAt { get; private set; }
+
+    /// <summary>Learns when the response was sent; null unless that has records of a share group.</summary>
+    public PendingResponse? Acquired { get; set; }
+
+    /// <summary>The first error that the client sees. It reports a closed connection as a network error.</summary>
+    public KafkaError Error => CloseReason is null ? _error ?? ResponseErrors.FirstIn(Response) : KafkaError.NetworkException;
+
     /// <summary>True once the request was answered or its connection is to be closed.</summary>
     public bool IsDone => Volatile.Read(ref _state) == Done;
 
-    /// <summary>Null when there is no response to send.</summary>
+    /// <summary>Null when there is no response to send, and once it is encoded.</summary>
     public IResponseMessage? Response { get; private set; }
 
     /// <summary>Null unless the connection is to be closed instead of answered.</summary>
@@ -107,21 +123,49 @@ internal sealed class Request : IDeadLetterSuppression
 
     public PooledBuffer Frame => _frame!;
 
-    /// <summary>Reads the header and the body. Ignores bytes after the last field, as Kafka does: some clients send them.</summary>
+    /// <summary>
+    /// Reads the header and the body, and reserves memory for them and the answer. Ignores bytes after the last field, as Kafka does: some
+    /// clients send them.
+    /// </summary>
+    /// <returns>Null if the request must wait for memory. It keeps only its frame meanwhile, and then comes to its handler again.</returns>
     /// <exception cref="ProtocolException">The bytes are not a valid request.</exception>
-    /// <exception cref="AnswerMemoryFullException">The request is large, and the memory for large ones is full.</exception>
-    public TRequest Decode<TRequest>()
-        where TRequest : IMessage<TRequest>
+    public TRequest? TryStart<TRequest>()
+        where TRequest : class, IRequestMessage, IMessage<TRequest>
     {
-        KafkaReader reader = new(Frame.Memory[..Size], Connection.Services.Limits.MaxRequestElements);
+        GatewayServices services = Connection.Services;
+        KafkaReader reader = new(Frame.Memory[..Size], services.Limits.MaxRequestElements);
         ClientId = RequestDecoder.ReadHeader(ref reader).ClientId ?? "";
         IsDecoded = true;
         TRequest body = TRequest.Read(ref reader, Version);
+        _decodedBytes = OwnBytes + ((long)reader.Elements * AnswerEstimate.BytesPerElement) + ((long)reader.StringBytes * sizeof(char));
+        long bytes = _decodedBytes + Math.Min(AnswerEstimate.Of(body, services), services.Limits.LargestAnswerBytes);
+        if (!AnswerMemory.TryGrowTo(bytes) && AnswerMemory.GrowToAsync(bytes) is { IsCompleted: false } turn)
+        {
+            services.Metrics.CountThrottle("memory");
+            turn.ContinueWith(_ => Connection.Post(this), TaskScheduler.Default);
+            return null;
+        }
 
-        // Clients decide how long these requests wait. So their connections may be closed when answer memory is short.
-        bool waitsForClient = Api is ApiKey.Fetch or ApiKey.JoinGroup or ApiKey.SyncGroup;
-        _answerMemory.TakeDecoded((long)reader.Elements * BytesPerElement, waitsForClient);
+        StartedAt = services.Time.GetTimestamp();
         return body;
+    }
+
+    /// <summary>Waits until the request has memory for an answer of this size.</summary>
+    /// <exception cref="OperationCanceledException">The connection has ended.</exception>
+    public async Task ReserveAsync(long answerBytes)
+    {
+        if (!await AnswerMemory.GrowToAsync(_decodedBytes + answerBytes).ConfigureAwait(false)) throw new OperationCanceledException();
+    }
+
+    /// <summary>Counts the real size of an answer in place of what was reserved for it.</summary>
+    public void KeepMemory(long answerBytes) => AnswerMemory.Resize(_decodedBytes + answerBytes);
+
+    /// <summary>Memory for another node's answer, until the response is encoded. On the connection's thread.</summary>
+    public MemoryLease NewForwardedMemory()
+    {
+        MemoryLease lease = Connection.Services.AnswerMemory.NewLease();
+        (_forwardedMemory ??= []).Add(lease);
+        return lease;
     }
 
     /// <summary>The part of the frame that holds the batches of a decoded field; empty when the field is absent.</summary>
@@ -182,18 +226,21 @@ internal sealed class Request : IDeadLetterSuppression
     {
         if (Interlocked.Exchange(ref _frame, null) is not { } frame) return;
         frame.Release();
-        Connection.Services.RequestMemory.Return(_frameMemory);
+        _frameMemory.Dispose();
     }
 
     /// <summary>
     /// Takes the request's memory over, so that the request can be answered while other threads still use its frame.
     /// On the connection's thread.
     /// </summary>
-    public DetachedMemory DetachMemory() =>
-        new(Connection.Services, Interlocked.Exchange(ref _frame, null), _frameMemory, _answerMemory.DetachDecoded());
+    public DetachedMemory DetachMemory()
+    {
+        DetachedMemory detached = new(Interlocked.Exchange(ref _frame, null), _frameMemory, AnswerMemory);
+        AnswerMemory = Connection.Services.AnswerMemory.NewLease();
+        return detached;
+    }
 
-    /// <summary>Encodes the response into <see cref="Parts"/>.</summary>
-    /// <exception cref="AnswerMemoryFullException">The response is large, and the memory for large ones is full.</exception>
+    /// <summary>Encodes the response into <see cref="Parts"/>. From then on, the request keeps and counts only these.</summary>
     public void Encode()
     {
         ApiInfo api = ApiCatalog.Get(Api);
@@ -201,22 +248,25 @@ internal sealed class Request : IDeadLetterSuppression
         int start = _writer.BeginFrame();
         _writer.WriteInt32(CorrelationId);
         if (api.ResponseHeaderVersion(Version) > 0) _writer.WriteUnsignedVarint(0); // The header has no tagged fields.
+        bool mayBeLong = AnswerMemory.Bytes > MeasuredFromBytes && Api is not (ApiKey.Fetch or ApiKey.ShareFetch);
+        if (mayBeLong) _writer.EnsureRoom(checked((int)KafkaWriter.Measure(Response!.Write, ResponseVersion)));
         Response!.Write(_writer, ResponseVersion);
         _writer.EndFrame(start);
-        long bytes = 0;
+        long recordBytes = 0;
+        int bufferBytes = Math.Min(_writer.Length, ResponseSender.BufferBytes);
         foreach (ResponseChunk chunk in _writer.Chunks)
         {
             ResponsePart part = ResponsePart.Of(chunk);
-            bytes += part.Bytes.Length;
+            if (chunk.Records is not null) recordBytes += part.Bytes.Length;
+            if (part.File is not null) bufferBytes = ResponseSender.BufferBytes;
             Parts.Add(part);
         }
 
-        _answerMemory.TakeAnswer(bytes);
+        _error = Error;
+        Response = null;
+        AnswerMemory.Resize(OwnBytes + _writer.Capacity + recordBytes + bufferBytes);
+        ReturnForwardedMemory();
     }
-
-    /// <summary>Counts the memory of another node's answer until this request's response was sent. On the connection's thread.</summary>
-    /// <exception cref="AnswerMemoryFullException">The answer is large, and the memory for large ones is full.</exception>
-    public void TakeAnswerMemory(int bytes) => _answerMemory.TakeAnswer(bytes);
 
     /// <summary>Call when the response was sent, or never will be.</summary>
     public void Release()
@@ -233,7 +283,11 @@ internal sealed class Request : IDeadLetterSuppression
     /// Gives the memory back also while the response is still being made: no client will read it. Idempotent; for
     /// the connection actor only.
     /// </summary>
-    public void ReturnAnswerMemory() => _answerMemory.ReturnMemory();
+    public void ReturnAnswerMemory()
+    {
+        AnswerMemory.Dispose();
+        ReturnForwardedMemory();
+    }
 
     /// <summary>Logs an answer that ends a producer or a group member. Call before the answer is sent, from any thread.</summary>
     public void LogFatal(FatalAnswer answer) =>
@@ -256,6 +310,12 @@ internal sealed class Request : IDeadLetterSuppression
         if (answered(new AnsweredRequest(Api, Version, ClientId, Response, CloseReason))) return true;
         CloseReason ??= "its answer is withheld";
         return false;
+    }
+
+    private void ReturnForwardedMemory()
+    {
+        foreach (MemoryLease lease in CollectionsMarshal.AsSpan(_forwardedMemory)) lease.Dispose();
+        _forwardedMemory = null;
     }
 
     private void Finish()

@@ -37,6 +37,12 @@ internal readonly record struct ResponsePart(ReadOnlyMemory<byte> Bytes, Segment
 /// <summary>Sends responses in the order of <see cref="Enqueue"/>. All calls come from the connection actor's thread.</summary>
 internal abstract class ResponseSender : IDisposable
 {
+    /// <summary>The buffer through which a sender passes files, and for a transport without a socket all bytes.</summary>
+    public const int BufferBytes = 64 << 10;
+
+    /// <summary>Grows as long as the client reads. A send is short, so that a slow client shows progress, too.</summary>
+    public long CompletedSends { get; protected set; }
+
     /// <summary>True while the kernel or the transport uses the buffers of a response, so that they must stay.</summary>
     public abstract bool InFlight { get; }
 

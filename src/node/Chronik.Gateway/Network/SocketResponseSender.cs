@@ -21,7 +21,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
 {
     private const int PartsPerSendMax = 64;
     private const int SmallRangeBytes = 16 << 10;
-    private const int FileBufferBytes = 64 << 10;
+    private const int MemoryBytesPerSend = 256 << 10;
     private const int SendFileBytes = 1 << 20;
     private const int BytesPerPump = 8 << 20;
     private const int Eintr = 4;
@@ -34,7 +34,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
     private List<ArraySegment<byte>>? _gathered;
     private PooledBuffer? _fileBuffer;
     private int _part; // The index of the next part to send, in the first queued response.
-    private int _partSent; // The bytes of that part that were sent, if it is a file range.
+    private int _partSent; // The bytes of that part that were sent, if it is a large one.
     private SendExtent? _extent; // How far the current send reaches. Set when it starts; FinishAsyncSend applies it.
     private volatile bool _sending;
 
@@ -78,7 +78,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
             ResponsePart part = parts[_part];
 
             // Each Send method returns true if its send is still running. The completion of that send requests the next Pump.
-            bool pending = part.File is null || part.Length <= SmallRangeBytes ? SendMemory() : SendFile(part, ref budget);
+            bool pending = IsSmall(part) ? SendSmallParts() : part.File is null ? SendPiece(part) : SendFile(part, ref budget);
             if (pending) return;
             FinishAsyncSend(sent);
         }
@@ -92,24 +92,27 @@ internal sealed partial class SocketResponseSender : ResponseSender
         _fileBuffer = null;
     }
 
-    // Sends bytes in memory and small file ranges of all queued responses, up to the first large file range.
-    private bool SendMemory()
+    private static bool IsSmall(ResponsePart part) => part.Length <= (part.File is null ? MemoryBytesPerSend : SmallRangeBytes);
+
+    // Sends the parts of all queued responses together, up to the first large part.
+    private bool SendSmallParts()
     {
         _gathered ??= [];
         _gathered.Clear();
         int fileBufferUsed = 0;
+        int bytes = 0;
         int wholeResponses = 0;
         int firstPart = _part;
         int nextPart = 0;
         foreach (Request response in _queue)
         {
             int index = firstPart;
-            for (; index < response.Parts.Count && _gathered.Count < PartsPerSendMax; index++)
+            for (; index < response.Parts.Count && _gathered.Count < PartsPerSendMax && bytes < MemoryBytesPerSend; index++)
             {
                 ResponsePart part = response.Parts[index];
-                if (part.File is null) _gathered.Add(Segment(part.Bytes));
-                else if (part.Length > SmallRangeBytes || fileBufferUsed + part.Length > FileBufferBytes) break;
-                else _gathered.Add(ReadSmall(part, ref fileBufferUsed));
+                if (!IsSmall(part) || (part.File is not null && fileBufferUsed + part.Length > BufferBytes)) break;
+                _gathered.Add(part.File is null ? Segment(part.Bytes) : ReadSmall(part, ref fileBufferUsed));
+                bytes += part.Length;
             }
 
             nextPart = index;
@@ -136,7 +139,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
 
     private ArraySegment<byte> ReadSmall(ResponsePart part, ref int used)
     {
-        _fileBuffer ??= _buffers.Rent(FileBufferBytes);
+        _fileBuffer ??= _buffers.Rent(BufferBytes);
         part.File!.CopyPart(0, _fileBuffer.Span.Slice(used, part.Length));
         ArraySegment<byte> segment = new(_fileBuffer.Array, used, part.Length);
         used += part.Length;
@@ -199,16 +202,22 @@ internal sealed partial class SocketResponseSender : ResponseSender
     // Sends the next piece asynchronously, which waits until the socket has room.
     private bool SendPiece(ResponsePart part)
     {
-        int count = Math.Min(part.Length - _partSent, FileBufferBytes);
-        _fileBuffer ??= _buffers.Rent(FileBufferBytes);
-        part.File!.CopyPart(_partSent, _fileBuffer.Span[..count]);
+        int count = Math.Min(part.Length - _partSent, part.File is null ? MemoryBytesPerSend : BufferBytes);
+        ArraySegment<byte> piece = part.File is null ? Segment(part.Bytes.Slice(_partSent, count)) : ReadPiece(part.File, count);
         _partSent += count;
         bool isLastPiece = _partSent == part.Length;
         if (isLastPiece) _partSent = 0;
         _extent = new SendExtent(Responses: 0, Part: isLastPiece ? _part + 1 : _part);
         _args.BufferList = null;
-        _args.SetBuffer(_fileBuffer.Array, 0, count);
+        _args.SetBuffer(piece.Array, piece.Offset, piece.Count);
         return Send();
+    }
+
+    private ArraySegment<byte> ReadPiece(SegmentRecords file, int count)
+    {
+        _fileBuffer ??= _buffers.Rent(BufferBytes);
+        file.CopyPart(_partSent, _fileBuffer.Span[..count]);
+        return new ArraySegment<byte>(_fileBuffer.Array, 0, count);
     }
 
     private bool Send()
@@ -233,14 +242,11 @@ internal sealed partial class SocketResponseSender : ResponseSender
     {
         if (_extent is not { } extent) return;
         _extent = null;
+        CompletedSends++;
         if (_args.SocketError != SocketError.Success) throw new IOException($"the client is gone: {_args.SocketError}");
         for (int i = 0; i < extent.Responses; i++) sent.Add(_queue.Dequeue());
         _part = extent.Part;
-        if (_queue.Count == 0 && _fileBuffer is { } fileBuffer)
-        {
-            fileBuffer.Release();
-            _fileBuffer = null;
-        }
+        if (_queue.Count == 0) ReleaseBuffers();
     }
 
     private void FinishResponse(List<Request> sent)
@@ -248,6 +254,17 @@ internal sealed partial class SocketResponseSender : ResponseSender
         sent.Add(_queue.Dequeue());
         _part = 0;
         _partSent = 0;
+        if (_queue.Count == 0) ReleaseBuffers();
+    }
+
+    // The arguments of the last send would keep its response in memory while the connection is idle.
+    private void ReleaseBuffers()
+    {
+        _args.BufferList = null;
+        _args.SetBuffer(null, 0, 0);
+        _gathered?.Clear();
+        _fileBuffer?.Release();
+        _fileBuffer = null;
     }
 
     private static ArraySegment<byte> Segment(ReadOnlyMemory<byte> bytes) =>

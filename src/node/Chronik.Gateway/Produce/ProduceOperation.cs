@@ -75,7 +75,6 @@ internal sealed class ProduceOperation(
                 if (refused != KafkaError.None) _slots[slot].Refuse(refused, null);
                 else if (access?.IsDenied(topic) == true) _slots[slot].Refuse(KafkaError.TopicAuthorizationFailed, null);
                 else AppendOrRefuse(slot, topic, partition);
-                request.Connection.Step.Advance(); // Checking all batches of a large request may take seconds.
                 slot++;
             }
         }

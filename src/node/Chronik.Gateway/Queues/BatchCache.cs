@@ -1,5 +1,6 @@
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Gateway.Memory;
 using Chronik.Model;
 using Chronik.Replication;
 using Chronik.Storage;
@@ -22,20 +23,27 @@ internal sealed class BatchCache(Partition partition, MemoryAccount memory)
     private long _bytesPerRecord = ReadBytesMax; // In the last read.
 
     /// <summary>Finds committed batches, starting with the one that contains <c>from</c>. May wait for the disk.</summary>
+    /// <param name="room">The result ends before the batches that it has no memory for.</param>
     /// <param name="maxRecords">The result ends with the batch that reaches this number.</param>
     /// <param name="wanted">The ranges of a group with order, which begin at <c>from</c>. Only their records count.</param>
     /// <exception cref="StorageException">The first batch cannot be read.</exception>
     public async ValueTask<FoundBatches> ReadAsync(
-        RemoteReader? store, KafkaOffset from, int maxBytes, int maxRecords, bool readsCommitted, WantedRecords? wanted = null)
+        RemoteReader? store, FetchMemory room, KafkaOffset from, int maxBytes, int maxRecords, bool readsCommitted,
+        WantedRecords? wanted = null)
     {
-        FoundBatches found = new(from, maxBytes, maxRecords, wanted);
+        FoundBatches found = new(room, from, maxBytes, maxRecords, wanted);
         PartitionView view = partition.View;
         if (from < view.LogStartOffset) return found;
         try
         {
             for (int bytesRead = 0; bytesRead < ReadBytesMax;)
             {
-                while (found.RecordsWanted > 0 && Find(view, found.Next, readsCommitted) is { } kept) found.AddFrom(kept);
+                while (found.RecordsWanted > 0 && Find(view, found.Next, readsCommitted) is { } kept)
+                {
+                    if (!found.TryReserve(kept.Bytes.Length)) return found;
+                    found.AddFrom(kept);
+                }
+
                 if (found.RecordsWanted <= 0) break;
                 BatchChunk chunk = new(partition, BatchSource.Of(view, found.Next, readsCommitted), memory);
                 if (chunk.Source.Range is not null && found.RecordsWanted < maxRecords) break; // Found records wait for no store.
@@ -98,7 +106,7 @@ internal sealed class BatchCache(Partition partition, MemoryAccount memory)
     {
         try
         {
-            return log.ReadBatches(found.Next, limit, BytesToRead(found));
+            return log.ReadBatches(found.Next, limit, BytesToRead(found), found.TryReserve);
         }
         catch (StorageException damage) when (damage.IsDamage)
         {
@@ -112,8 +120,10 @@ internal sealed class BatchCache(Partition partition, MemoryAccount memory)
         if (store is null) throw new StorageException($"old records of {partition.Name} are in an object store, and this node has none");
         RangeRead read = await store.ReadPartAsync(partition, range, found.Next).ConfigureAwait(false);
         if (read.Content is not { } content) throw new StorageException(read.Trouble ?? "the records were deleted");
+        ReadOnlyMemory<byte> batches = content.Read(found.Next, BytesToRead(found), atLeastOneBatch: true, out _);
+        if (!found.TryReserve(batches.Length)) return;
         chunk.Fill(
-            content.Read(found.Next, BytesToRead(found), atLeastOneBatch: true, out _).Span, found.Next, found.RecordsWanted,
+            batches.Span, found.Next, found.RecordsWanted,
             (producer, offset) => content.AbortedBetween(offset, offset + 1).Any(abort => abort.ProducerId == producer));
         if (chunk.Batches.Count > 0) store.ReadAhead(partition, range, chunk.Next);
     }

@@ -1,3 +1,4 @@
+using Chronik.Gateway.Memory;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
@@ -6,7 +7,7 @@ namespace Chronik.Gateway.Queues;
 
 /// <summary>The batches that one fetch has found in a partition. Cuts the records that its member has acquired out of them.</summary>
 /// <param name="wanted">Null if the fetch wants all records from <c>from</c> on.</param>
-internal sealed class FoundBatches(KafkaOffset from, int maxBytes, int maxRecords, WantedRecords? wanted = null)
+internal sealed class FoundBatches(FetchMemory memory, KafkaOffset from, int maxBytes, int maxRecords, WantedRecords? wanted = null)
 {
     private readonly List<ReadBatch> _batches = [];
     private readonly List<FoundBatch> _found = [];
@@ -22,6 +23,9 @@ internal sealed class FoundBatches(KafkaOffset from, int maxBytes, int maxRecord
     public long RecordsWanted { get; private set; } = maxRecords;
 
     public int BytesLeft => maxBytes - _bytes;
+
+    /// <summary>Reserves memory for further batches, and for a copy: a read needs one, and so may <see cref="Cut"/>.</summary>
+    public bool TryReserve(int bytes) => memory.TryReserve(2L * (_bytes + (long)bytes));
 
     /// <summary>Adds the batches of a chunk that contains <see cref="Next"/>. The first batch of a fetch may have any size.</summary>
     public void AddFrom(BatchChunk chunk)

@@ -113,12 +113,12 @@ internal sealed class ShareDispatcher(string groupId, MemoryAccount memory, Time
     /// <summary>Uses an offer: the leader locks records for the member.</summary>
     /// <returns>The acquired records; null if another node may lead the partition.</returns>
     public Task<IReadOnlyList<ShareRange>?> AcquireAsync(
-        ShareReader reader, ShareMember member, IReadOnlyList<FoundBatch> found, int maxRecords, bool isExact)
+        ShareReader reader, ShareMember member, PendingResponse response, IReadOnlyList<FoundBatch> found, int maxRecords, bool isExact)
     {
         TaskCompletionSource<IReadOnlyList<ShareRange>?> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_lock)
         {
-            reader.Acquire(member, found, maxRecords, isExact, result.SetResult);
+            reader.Acquire(member, response, found, maxRecords, isExact, result.SetResult);
             if (IsWanted(reader)) Ask(reader);
         }
 

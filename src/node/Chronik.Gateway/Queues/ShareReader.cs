@@ -59,9 +59,14 @@ internal sealed class ShareReader(ShareDispatcher dispatcher, Partition partitio
     }
 
     public void Acquire(
-        ShareMember member, IReadOnlyList<FoundBatch> found, int maxRecords, bool isExact, Action<IReadOnlyList<ShareRange>?> answer)
+        ShareMember member, PendingResponse response, IReadOnlyList<FoundBatch> found, int maxRecords, bool isExact,
+        Action<IReadOnlyList<ShareRange>?> answer)
     {
-        partition.Share(new AcquireShares(dispatcher.GroupId, _question!, member, found, maxRecords, isExact, answer) { Terms = Terms });
+        partition.Share(new AcquireShares(dispatcher.GroupId, _question!, member, found, maxRecords, isExact, answer)
+        {
+            Terms = Terms,
+            Response = response,
+        });
         Forget();
     }
 

@@ -44,8 +44,7 @@ public sealed class GatewayServices
         // The request memory has a reserve for one request of the largest size. Forwarded requests may hold half of the rest.
         RequestMemory = new MemoryBudget(settings.Limits.EffectiveRequestMemory, BufferPool.BlockBytes(settings.Limits.MaxRequestBytes));
         ForwardingBudget = new ForwardingBudget((RequestMemory.Limit - BufferPool.BlockBytes(settings.Limits.MaxRequestBytes)) / 2);
-        AnswerMemory = new AnswerMemory(
-            settings.Limits.MaxAnswerMemory, settings.Limits.AnswerMemoryGrace, settings.Limits.RequestMemoryPatience, time);
+        AnswerMemory = new MemoryBudget(settings.Limits.MaxAnswerMemory, reserve: settings.Limits.LargestAnswerBytes);
         Sessions = new FetchSessions(settings.Limits, time);
         ShareSessions = new ShareSessions(settings.Limits);
         ShareDispatchers = new ShareDispatchers(settings.Limits, time);
@@ -81,7 +80,7 @@ public sealed class GatewayServices
 
     public long RequestBytesLimit => RequestMemory.Limit;
 
-    /// <summary>Bytes of large decoded requests and of large unsent answers.</summary>
+    /// <summary>Bytes of decoded requests, and of answers that are not sent yet.</summary>
     public long AnswerBytesInUse => AnswerMemory.InUse;
 
     /// <summary>Null for a node that cannot check schemas. Topics that demand them then take no records.</summary>
@@ -113,8 +112,11 @@ public sealed class GatewayServices
     /// <summary>The share of <see cref="RequestMemory"/> for forwarded requests.</summary>
     internal ForwardingBudget ForwardingBudget { get; }
 
-    /// <summary>For large decoded requests and large answers.</summary>
-    internal AnswerMemory AnswerMemory { get; }
+    /// <summary>For decoded requests and for answers.</summary>
+    internal MemoryBudget AnswerMemory { get; }
+
+    /// <summary>For long requests before a login. They have their own memory, so that strangers cannot take that of clients.</summary>
+    internal MemoryBudget LoginMemory { get; } = new(GatewayLimits.LoginMemory, reserve: GatewayLimits.LoginRequestBytes);
 
     internal FetchSessions Sessions { get; }
 

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Chronik.Gateway.Memory;
 using Chronik.Model;
 
 namespace Chronik.Gateway.Sessions;
@@ -32,12 +33,16 @@ internal sealed class FetchItem(FetchKey key)
 
 /// <summary>A fetch session (KIP-227): the node remembers what a client fetches, so the client sends only changes.</summary>
 /// <remarks>Hold <see cref="Gate"/> while using a session. A client that uses one session on two connections gets an error.</remarks>
-internal sealed class FetchSession(int id, bool usesTopicIds)
+internal sealed class FetchSession(int id, bool usesTopicIds, MemoryLease memory)
 {
+    public const int BytesPerPartition = 200;
+
     private readonly Dictionary<FetchKey, LinkedListNode<FetchItem>> _byKey = [];
     private readonly LinkedList<FetchItem> _order = new();
 
     public Lock Gate { get; } = new();
+
+    public MemoryLease Memory => memory;
 
     /// <summary>Never 0.</summary>
     public int Id { get; } = id;
@@ -55,6 +60,9 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
 
     /// <summary>Partitions that had data last are at the end, so that none starves.</summary>
     public IEnumerable<FetchItem> Items => _order;
+
+    /// <summary>False if the node has no memory for the session's partitions.</summary>
+    public bool TryReserve() => memory.TryGrowTo((long)Count * BytesPerPartition);
 
     public FetchItem Upsert(FetchKey key)
     {
@@ -82,7 +90,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
 }
 
 /// <summary>
-/// The node's fetch sessions. When the limit is reached, a new session replaces the oldest one that was unused for 2 minutes. Thread-safe.
+/// The node's fetch sessions. At a limit, a new session replaces the oldest ones that were unused for 2 minutes. Thread-safe.
 /// </summary>
 internal sealed class FetchSessions(GatewayLimits limits, TimeProvider time)
 {
@@ -90,6 +98,7 @@ internal sealed class FetchSessions(GatewayLimits limits, TimeProvider time)
 
     private readonly Lock _lock = new();
     private readonly Dictionary<int, FetchSession> _sessions = [];
+    private readonly MemoryBudget _memory = new(limits.SessionMemory, reserve: 0);
 
     public int Count
     {
@@ -108,10 +117,13 @@ internal sealed class FetchSessions(GatewayLimits limits, TimeProvider time)
         lock (_lock)
         {
             if (_sessions.Count >= limits.FetchSessions && !EvictOldest()) return null;
+            MemoryLease memory = _memory.NewLease();
+            while (!memory.TryGrowTo((long)partitions * FetchSession.BytesPerPartition))
+                if (!EvictOldest()) return null;
             int id;
             do id = RandomNumberGenerator.GetInt32(1, int.MaxValue);
             while (_sessions.ContainsKey(id));
-            FetchSession session = new(id, usesTopicIds) { LastUsedMs = NowMs };
+            FetchSession session = new(id, usesTopicIds, memory) { LastUsedMs = NowMs };
             _sessions.Add(id, session);
             return session;
         }
@@ -130,7 +142,10 @@ internal sealed class FetchSessions(GatewayLimits limits, TimeProvider time)
 
     public void Close(int id)
     {
-        lock (_lock) _sessions.Remove(id);
+        lock (_lock)
+        {
+            if (_sessions.Remove(id, out FetchSession? session)) session.Memory.Dispose();
+        }
     }
 
     private long NowMs => time.GetTimestamp() / (time.TimestampFrequency / 1000);
@@ -141,6 +156,7 @@ internal sealed class FetchSessions(GatewayLimits limits, TimeProvider time)
         foreach (FetchSession session in _sessions.Values)
             if (oldest is null || session.LastUsedMs < oldest.LastUsedMs) oldest = session;
         if (oldest is null || NowMs - oldest.LastUsedMs < EvictableAfter.TotalMilliseconds) return false;
-        return _sessions.Remove(oldest.Id);
+        Close(oldest.Id);
+        return true;
     }
 }

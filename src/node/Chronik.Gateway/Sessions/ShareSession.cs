@@ -1,12 +1,15 @@
 using Chronik.Broker.Partitions;
+using Chronik.Gateway.Memory;
 using Chronik.Model;
 using Chronik.Replication;
 
 namespace Chronik.Gateway.Sessions;
 
 /// <summary>A share session (KIP-932): the partitions that a member reads on one connection, so that it sends only changes.</summary>
-internal sealed class ShareSession(string groupId, ShareMember member)
+internal sealed class ShareSession(string groupId, ShareMember member, MemoryLease memory)
 {
+    private const int BytesPerPartition = 128;
+
     private readonly Dictionary<PartitionId, LinkedListNode<PartitionId>> _nodes = [];
     private readonly LinkedList<PartitionId> _partitions = [];
     private readonly HashSet<Partition> _acquiredFrom = []; // Lock this set to use it or _ending.
@@ -23,6 +26,9 @@ internal sealed class ShareSession(string groupId, ShareMember member)
     public IReadOnlyCollection<PartitionId> Partitions => _partitions;
 
     public bool Contains(PartitionId partition) => _nodes.ContainsKey(partition);
+
+    /// <summary>False if the node has no memory for the session's partitions.</summary>
+    public bool TryReserve() => memory.TryGrowTo((long)_partitions.Count * BytesPerPartition);
 
     public void Add(PartitionId partition)
     {
@@ -65,6 +71,7 @@ internal sealed class ShareSession(string groupId, ShareMember member)
     /// <param name="isNodeStopping">True if the member has not left. It then keeps its locks for the next leader, if it can.</param>
     public void End(bool isNodeStopping)
     {
+        memory.Dispose();
         lock (_acquiredFrom)
         {
             _ending = isNodeStopping && member.KeepsLocks ? new KeepLocks(groupId) : new ReleaseShares(groupId, member);

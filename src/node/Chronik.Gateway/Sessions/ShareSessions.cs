@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Chronik.Gateway.Memory;
 using Chronik.Model;
 using Chronik.Replication;
 
@@ -11,6 +12,7 @@ internal sealed class ShareSessions(GatewayLimits limits)
     public const int InitialEpoch = 0;
 
     private readonly ConcurrentDictionary<long, ShareSession> _byConnection = new();
+    private readonly MemoryBudget _memory = new(limits.SessionMemory, reserve: 0);
     private int _count;
 
     /// <summary>Finds the session of a request, or opens one. Call on the connection's thread.</summary>
@@ -48,7 +50,7 @@ internal sealed class ShareSessions(GatewayLimits limits)
                 return (null, KafkaError.ShareSessionLimitReached);
             }
 
-            session = new ShareSession(groupId, member);
+            session = new ShareSession(groupId, member, _memory.NewLease());
             _byConnection[member.Connection] = session;
         }
 

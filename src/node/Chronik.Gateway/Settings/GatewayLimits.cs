@@ -53,16 +53,19 @@ public sealed record GatewayLimits
     public int MaxRequestElements { get; init; } = 100_000;
 
     /// <summary>
-    /// Memory, over all connections, for large decoded requests and for large answers until they are sent. Small ones are not counted. When
-    /// 3/4 are in use, a new request or answer closes the connections that have held memory longest, if they held it for longer than
-    /// <see cref="AnswerMemoryGrace"/> and wait for their client: to read, or in a long poll. When 1/2 is in use, connections that have
-    /// held memory for longer than <see cref="RequestMemoryPatience"/> are closed. A request or answer that still finds no room closes its
-    /// own connection. Fixed.
+    /// Memory, over all connections, for decoded requests and for answers until they are sent. When it is full, requests wait, and fetches
+    /// answer with less. Fixed.
     /// </summary>
     public long MaxAnswerMemory { get; init; } = 256L << 20;
 
-    /// <summary>How long a client may always take to read a large answer, even when memory is short. Fixed.</summary>
-    public TimeSpan AnswerMemoryGrace { get; init; } = TimeSpan.FromSeconds(1);
+    /// <summary>While requests wait for answer memory, a connection whose client has read nothing for this long is closed. Fixed.</summary>
+    public TimeSpan AnswerMemoryGrace { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Memory for the connections, without their requests. It may allow fewer than <see cref="MaxConnections"/>.</summary>
+    internal long ConnectionMemory { get; init; } = Heap / 4;
+
+    /// <summary>Memory for the partitions of all fetch sessions, and as much again for those of share sessions.</summary>
+    internal long SessionMemory { get; init; } = Heap / 16;
 
     /// <summary>
     /// A connection that has completed no request for this long is closed, Kafka's <c>connections.max.idle.ms</c>. This also ends clients
@@ -114,7 +117,7 @@ public sealed record GatewayLimits
     /// Memory for the batches that share groups take in parts. When it is full, each fetch reads its batch again, and a compressed batch is
     /// sent whole. Fixed.
     /// </summary>
-    internal long ShareBatchMemory { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32;
+    internal long ShareBatchMemory { get; init; } = Heap / 32;
 
     /// <summary>Partitions in one DescribeTopicPartitions response. Clients read the rest with the cursor. Fixed.</summary>
     public int DescribePartitions { get; init; } = 2_000;
@@ -133,6 +136,12 @@ public sealed record GatewayLimits
     /// <summary>Clients whose last report the node remembers. It does not notice when others report too often. Fixed.</summary>
     internal const int ClientMetricsClients = 16_384;
 
+    /// <summary>The largest request before a login, Kafka's sasl.server.max.receive.size. Fixed.</summary>
+    internal const int LoginRequestBytes = 512 << 10;
+
+    /// <summary>Memory for all long requests before a login, such as large tokens. Further ones wait. Fixed.</summary>
+    internal const int LoginMemory = 16 << 20;
+
     internal const string MaxConnectionsKey = Section + ".max-connections";
 
     internal const string MaxRequestBytesKey = Section + ".max-request-bytes";
@@ -147,6 +156,14 @@ public sealed record GatewayLimits
         TimeSpan asked = TimeSpan.FromMilliseconds(Math.Max(0, timeoutMs));
         return asked < AdminTimeout ? asked : AdminTimeout;
     }
+
+    /// <summary>The most memory for an answer that a request can make long, as by naming many groups. A batch may be larger.</summary>
+    internal long LargestAnswerBytes => MaxAnswerMemory / 2;
+
+    /// <summary>Records that one fetch may hold in memory, so that a slow client leaves room for others. One batch may be larger.</summary>
+    internal int FetchMemoryBytes => (int)Math.Min(MaxFetchBytes, MaxAnswerMemory / 16);
+
+    private static long Heap => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
     /// <summary>Room for at least two of the largest requests, as <see cref="MaxRequestMemory"/> promises.</summary>
     internal long EffectiveRequestMemory => Math.Max(MaxRequestMemory, 2 * BufferPool.BlockBytes(MaxRequestBytes));

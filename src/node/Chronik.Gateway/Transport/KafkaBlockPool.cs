@@ -8,58 +8,59 @@ namespace Chronik.Gateway.Network;
 /// Gives Kestrel's transport blocks of 64 KiB instead of 4 KiB, so that one receive takes all that the kernel has. Kestrel finds the
 /// factory through the service provider. An idle connection holds no block, because the transport waits for data before it rents one.
 /// </summary>
+/// <remarks>
+/// A connection keeps its block while it waits, for example for request memory. So the large blocks are few. When all are in use, further
+/// connections get small ones, which <see cref="ConnectionLimits"/> counts as their own memory.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KafkaBlockPoolFactory : IMemoryPoolFactory<byte>
 {
     public const int BlockBytes = 64 << 10;
 
-    /// <summary>Bytes of returned blocks that one pool keeps for reuse.</summary>
+    /// <summary>Bytes of all large blocks, which are kept for reuse.</summary>
     public const int KeptBytes = 32 << 20;
 
-    public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => new KafkaBlockPool();
+    private const int SmallBlockBytes = 4 << 10;
 
-    private sealed class KafkaBlockPool : MemoryPool<byte>
+    // Kestrel creates a pool for each port and processor. They all share these blocks.
+    private readonly ConcurrentQueue<Block> _free = new();
+    private int _blocks;
+
+    public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => new KafkaBlockPool(this);
+
+    private IMemoryOwner<byte> Rent(int minBytes)
     {
-        private readonly ConcurrentQueue<Block> _free = new();
-        private int _kept;
-        private volatile bool _disposed;
+        if (_free.TryDequeue(out Block? block)) return block;
+        if (Volatile.Read(ref _blocks) >= KeptBytes / BlockBytes) return MemoryPool<byte>.Shared.Rent(Math.Max(minBytes, SmallBlockBytes));
+        Interlocked.Increment(ref _blocks);
+        return new Block(this);
+    }
 
+    private sealed class KafkaBlockPool(KafkaBlockPoolFactory blocks) : MemoryPool<byte>
+    {
         public override int MaxBufferSize => BlockBytes;
 
         public override IMemoryOwner<byte> Rent(int minBufferSize = -1)
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThan(minBufferSize, BlockBytes);
-            if (!_free.TryDequeue(out Block? block)) return new Block(this);
-            Interlocked.Decrement(ref _kept);
-            return block;
+            return blocks.Rent(minBufferSize);
         }
 
         protected override void Dispose(bool disposing)
         {
-            _disposed = true;
-            _free.Clear();
         }
+    }
 
-        private void Return(Block block)
-        {
-            if (_disposed) return;
-            if (Interlocked.Increment(ref _kept) > KeptBytes / BlockBytes)
-            {
-                Interlocked.Decrement(ref _kept);
-                return;
-            }
+    private sealed class Block(KafkaBlockPoolFactory blocks) : IMemoryOwner<byte>
+    {
+        // Pinned once, so that receives need not pin it.
+        private readonly byte[] _bytes = GC.AllocateUninitializedArray<byte>(BlockBytes, pinned: true);
 
-            _free.Enqueue(block);
-        }
+        // A connection that has ended with an error may never return its block. A new one may then take its place.
+        ~Block() => Interlocked.Decrement(ref blocks._blocks);
 
-        private sealed class Block(KafkaBlockPool pool) : IMemoryOwner<byte>
-        {
-            // Pinned once, so that receives need not pin it.
-            private readonly byte[] _bytes = GC.AllocateUninitializedArray<byte>(BlockBytes, pinned: true);
+        public Memory<byte> Memory => System.Runtime.InteropServices.MemoryMarshal.CreateFromPinnedArray(_bytes, 0, BlockBytes);
 
-            public Memory<byte> Memory => System.Runtime.InteropServices.MemoryMarshal.CreateFromPinnedArray(_bytes, 0, BlockBytes);
-
-            public void Dispose() => pool.Return(this);
-        }
+        public void Dispose() => blocks._free.Enqueue(this);
     }
 }

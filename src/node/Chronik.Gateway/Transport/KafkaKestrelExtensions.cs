@@ -9,8 +9,8 @@ namespace Chronik.Gateway;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class KafkaKestrelExtensions
 {
-    // Bytes that one connection may have in Kestrel's pipe, in addition to the request memory: two blocks.
-    private const int PipeBytes = 2 * KafkaBlockPoolFactory.BlockBytes;
+    // A pipe stops its writer once so many bytes wait in it. So a connection that waits holds about one block in each direction.
+    private const int PipeBytes = 1 << 10;
     private const int Backlog = 4_096;
 
     /// <summary>
@@ -30,6 +30,7 @@ public static class KafkaKestrelExtensions
         options.NoDelay = true;
         options.Backlog = Backlog;
         options.MaxReadBufferSize = PipeBytes;
+        options.MaxWriteBufferSize = PipeBytes;
         options.WaitForDataBeforeAllocatingBuffer = true;
 
         // The reader only splits the stream into requests, so it may run on the socket's thread.

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Net;
@@ -8,6 +9,7 @@ using Chronik.Broker.Tls;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Transport;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
@@ -28,7 +30,6 @@ public sealed class TlsPort(CertificateStore certificates, TlsSettings settings,
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ClosingTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
-    private static readonly StreamPipeReaderOptions Reading = new(bufferSize: BufferBytes, leaveOpen: true, useZeroByteReads: true);
     private static readonly StreamPipeWriterOptions Writing = new(minimumBufferSize: BufferBytes, leaveOpen: true);
 
     private readonly ConcurrentDictionary<(IPAddress? Client, string Reason), long> _reported = new();
@@ -43,7 +44,9 @@ public sealed class TlsPort(CertificateStore certificates, TlsSettings settings,
         await using SslStream tls = new(stream);
         if (!await HandshakeAsync(connection, tls).ConfigureAwait(false)) return;
         connection.Features.Set<ITlsConnectionFeature>(new TlsSession(tls.RemoteCertificate as X509Certificate2));
-        Pipes secured = new(PipeReader.Create(tls, Reading), PipeWriter.Create(tls, Writing));
+        MemoryPool<byte>? blocks = connection.Features.Get<IMemoryPoolFeature>()?.MemoryPool; // Small ones, when many connections wait.
+        StreamPipeReaderOptions reading = new(blocks, leaveOpen: true, useZeroByteReads: true);
+        Pipes secured = new(PipeReader.Create(tls, reading), PipeWriter.Create(tls, Writing));
         connection.Transport = secured;
         try
         {

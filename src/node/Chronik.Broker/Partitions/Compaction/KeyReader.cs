@@ -25,7 +25,9 @@ internal static class KeyReader
 
     private static readonly TimeSpan IndexRetryDelay = TimeSpan.FromMilliseconds(2);
 
-    public static async Task<ReadKeyResponse> ReadAsync(ReadKeyRequest body, Partition partition, MetadataImage image, TimeProvider time)
+    /// <param name="reserve">Waits for memory. It comes after the confirmation, so that a partition without a leader holds none.</param>
+    public static async Task<ReadKeyResponse> ReadAsync(
+        ReadKeyRequest body, Partition partition, MetadataImage image, TimeProvider time, Func<long, Task> reserve)
     {
         if (!image.Topics.TryGetValue(body.Topic, out TopicImage? topic)) return Refused(KafkaError.NotLeaderOrFollower, null);
         KeyIndexMode mode = KeyIndexConfigs.ModeOf(topic.Configs);
@@ -35,6 +37,7 @@ internal static class KeyReader
         if (body.FromVersion > 1 && mode != KeyIndexMode.Versions)
             return Refused(KafkaError.InvalidRequest, "only a topic with key.index=versions has versions");
         if (!await partition.ConfirmReadAsync().ConfigureAwait(Awaiting.Later)) return Refused(KafkaError.LeaderNotAvailable, null);
+        await reserve(KeyRead.PageBytes);
         long fromVersion = mode == KeyIndexMode.Versions ? body.FromVersion : 0;
         KeyQuery query = new(body.Key, body.FromOffset, fromVersion, Math.Clamp(body.MaxRecords, 1, RecordsMax));
         (KeyRead? read, KafkaError error, string? message) = await RunQueryAsync(partition, partition.PublishedView, query, time);
@@ -53,7 +56,8 @@ internal static class KeyReader
     /// Answers a request with several queries, which the protocol calls questions. It answers them in order until the response is about one
     /// page long, and leaves the rest unanswered. One confirmation by the leader serves them all.
     /// </summary>
-    public static async Task<ReadKeysResponse> ReadAsync(ReadKeysRequest body, Partition partition, MetadataImage image, TimeProvider time)
+    public static async Task<ReadKeysResponse> ReadAsync(
+        ReadKeysRequest body, Partition partition, MetadataImage image, TimeProvider time, Func<long, Task> reserve)
     {
         if (!image.Topics.TryGetValue(body.Topic, out TopicImage? topic)) return RefusedAll(KafkaError.NotLeaderOrFollower, null);
         if (KeyIndexConfigs.ModeOf(topic.Configs) != KeyIndexMode.Versions)
@@ -61,6 +65,7 @@ internal static class KeyReader
         if (body.Questions.Find(question => !Enum.IsDefined((KeyQueryKind)question.Kind)) is { } unknown)
             return RefusedAll(KafkaError.InvalidRequest, $"a question has the unknown kind {unknown.Kind}");
         if (!await partition.ConfirmReadAsync().ConfigureAwait(Awaiting.Later)) return RefusedAll(KafkaError.LeaderNotAvailable, null);
+        await reserve(KeyRead.PageBytes);
         PartitionView view = partition.PublishedView;
         ReadKeysResponse response = new();
         long answerBytes = 0;

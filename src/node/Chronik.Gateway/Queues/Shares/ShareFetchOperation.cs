@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Diagnostics;
+using Chronik.Gateway.Memory;
 using Chronik.Gateway.Network;
 using Chronik.Gateway.Queues;
 using Chronik.Gateway.Sessions;
@@ -14,14 +15,14 @@ namespace Chronik.Gateway.Shares;
 
 /// <summary>One ShareFetch: acquires records for a member of a share group (KIP-932). Once disposed, it acquires nothing more.</summary>
 /// <remarks>
-/// A partition's leader offers its first free record, the fetch reads batches from there, and the leader locks them for the member. The
-/// fetch first tries the partitions that no other fetch is using, until its response is full. If it has got nothing, it waits for its turn
-/// at any partition (<see cref="ShareDispatcher"/>).
+/// A partition's leader offers its first free record, the fetch reserves memory and reads batches from there, and only then does the leader
+/// lock them for the member. The fetch first tries the partitions that no other fetch is using, until its response is full or memory is
+/// short. If it has got nothing, it waits for its turn at any partition (<see cref="ShareDispatcher"/>).
 /// </remarks>
 /// <param name="responseFor">Returns a partition's part of the response, and adds it if necessary.</param>
 internal sealed class ShareFetchOperation(
     GatewayServices services, ShareFetchRequest body, Request request, ShareSession session, ShareTerms config,
-    Func<PartitionId, ShareFetchResponse.PartitionData> responseFor) : IDisposable
+    Func<PartitionId, ShareFetchResponse.PartitionData> responseFor) : ILongPoll, IDisposable
 {
     private const sbyte RecordLimitMode = 1; // share.acquire.mode = record_limit
 
@@ -30,11 +31,15 @@ internal sealed class ShareFetchOperation(
 
     private readonly long _beganAt = services.Time.GetTimestamp();
     private readonly List<PartitionId> _served = [];
-    private int _bytesLeft = request.Connection.Quota.LimitFetch(request, Math.Min(body.MaxBytes, services.Limits.MaxFetchBytes));
+    private readonly FetchMemory _memory = new(request.AnswerMemory);
+    private int _bytesLeft = request.Connection.Quota.LimitFetch(request, Math.Min(body.MaxBytes, services.Limits.FetchMemoryBytes));
     private int _recordsLeft = body.MaxRecords;
     private bool _mustAnswer; // The response has records, an error or a quota's pause, so the fetch must not wait for more.
     private bool _isDisposed;
     private WaitingFetch? _wait;
+
+    /// <summary>The deliveries of this fetch count once it is marked as sent.</summary>
+    public PendingResponse Response { get; } = new();
 
     private bool IsDisposed => Volatile.Read(ref _isDisposed);
 
@@ -48,8 +53,10 @@ internal sealed class ShareFetchOperation(
     public void Dispose()
     {
         Interlocked.Exchange(ref _isDisposed, true);
-        Volatile.Read(ref _wait)?.End();
+        StopPolling();
     }
+
+    public void StopPolling() => Volatile.Read(ref _wait)?.End();
 
     public async Task RunAsync(SharePartitions partitions)
     {
@@ -73,6 +80,7 @@ internal sealed class ShareFetchOperation(
                 dispatcher.Remove(wait);
                 if (offer is null) break;
                 await TakeAsync(dispatcher, offer.Value).ConfigureAwait(false);
+                _memory.Trim();
             }
 
             foreach (PartitionId partitionId in _served) session.MoveToEnd(partitionId);
@@ -100,6 +108,7 @@ internal sealed class ShareFetchOperation(
             led.Add(partition);
             if (!dispatcher.TryAsk(partition, wait, _beganAt)) continue;
             if (await ResultOf(wait) is { } offer) await TakeAsync(dispatcher, offer).ConfigureAwait(false);
+            _memory.Trim();
             bool isLate = _served.Count > 0 && TimeLeft <= TimeSpan.Zero; // Slow reads must not use up the locks that the fetch has.
             if (!HasRoom || isLate) break;
             wait = NewWait();
@@ -164,7 +173,7 @@ internal sealed class ShareFetchOperation(
         if (batches is null) return;
         bool isExact = body.ShareAcquireMode == RecordLimitMode;
         IReadOnlyList<ShareRange>? acquired =
-            await dispatcher.AcquireAsync(reader, session.Member, batches.Found, _recordsLeft, isExact).ConfigureAwait(false);
+            await dispatcher.AcquireAsync(reader, session.Member, Response, batches.Found, _recordsLeft, isExact).ConfigureAwait(false);
         if (acquired is null) Refuse(reader.Partition.Id, KafkaError.NotLeaderOrFollower);
         else if (acquired.Count > 0) AddToResponse(offer, batches, acquired);
     }
@@ -175,19 +184,19 @@ internal sealed class ShareFetchOperation(
         ShareReader reader = offer.Reader;
 
         // The size is known only once the records are acquired. So a client gets them unless it is above its quota already.
-        if (!request.Connection.Quota.TryChargeFetch(request, bytes: 0))
-        {
-            _bytesLeft = 0;
-            _mustAnswer = true; // The client asks again after its pause.
-            return null;
-        }
-
+        if (!request.Connection.Quota.TryChargeFetch(request, bytes: 0)) return AnswerWithoutMore();
         try
         {
-            FoundBatches batches = await reader.Batches
-                .ReadAsync(services.Node.RemoteReader, offer.From, _bytesLeft, _recordsLeft, reader.Terms.ReadsCommitted, offer.Wanted)
-                .ConfigureAwait(false);
-            return IsDisposed ? null : batches;
+            do
+            {
+                _memory.Retry();
+                FoundBatches batches = await reader.Batches.ReadAsync(
+                    services.Node.RemoteReader, _memory, offer.From, _bytesLeft, _recordsLeft, reader.Terms.ReadsCommitted, offer.Wanted)
+                    .ConfigureAwait(false);
+                if (batches.Found.Count > 0 || !_memory.IsShort) return IsDisposed ? null : batches;
+            }
+            while (_served.Count == 0 && await WaitForMemoryAsync().ConfigureAwait(false));
+            return AnswerWithoutMore();
         }
         catch (StorageException e)
         {
@@ -195,6 +204,23 @@ internal sealed class ShareFetchOperation(
             Refuse(reader.Partition.Id, KafkaError.KafkaStorageError);
             return null;
         }
+    }
+
+    /// <summary>The fetch keeps the leader's offer meanwhile. The next fetch would need the same memory for it.</summary>
+    private async Task<bool> WaitForMemoryAsync()
+    {
+        services.Metrics.CountThrottle("memory");
+        Task<bool> turn = _memory.WaitAsync();
+        using ITimer timer = services.Time.CreateTimer(
+            static lease => ((MemoryLease)lease!).CancelWait(), request.AnswerMemory, FetchMemory.LongestWait, Timeout.InfiniteTimeSpan);
+        return await turn.ConfigureAwait(false);
+    }
+
+    private FoundBatches? AnswerWithoutMore()
+    {
+        _bytesLeft = 0;
+        _mustAnswer = true;
+        return null;
     }
 
     private void AddToResponse(ShareOffer offer, FoundBatches batches, IReadOnlyList<ShareRange> acquired)
@@ -207,6 +233,7 @@ internal sealed class ShareFetchOperation(
         request.Connection.Quota.ChargeFetch(request, records.Length);
         reader.Partition.Traffic.CountSent(records.Length);
         _bytesLeft -= records.Length;
+        _memory.KeptBytes += records.Length;
         ShareFetchResponse.PartitionData data = responseFor(reader.Partition.Id);
         data.Records = new MemoryRecords(records);
         foreach (ShareRange range in acquired)
