@@ -16,7 +16,7 @@ internal sealed class Connection : IDisposable
     /// <summary>The timeout for an answer; short, so that a suspended broker is left soon.</summary>
     public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
-    private const int MaxFrame = 32 << 20;
+    private const int MaxFrame = 64 << 20;
 
     private readonly Queue<(ApiKey Api, short Version, int CorrelationId)> _asked = new();
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -27,6 +27,9 @@ internal sealed class Connection : IDisposable
     public Address Address { get; }
 
     public string ClientId { get; set; } = "cluster-test";
+
+    /// <summary>For sending a request, and for its answer.</summary>
+    public TimeSpan Timeout { get; set; } = RequestTimeout;
 
     public static async Task<Connection> OpenAsync(Address address)
     {
@@ -51,7 +54,7 @@ internal sealed class Connection : IDisposable
         RequestFrame.Write(writer, message, version, id, ClientId);
         _asked.Enqueue((message.ApiKey, version, id));
         ReadOnlyMemory<byte> bytes = writer.ToArray();
-        await GuardAsync(RequestTimeout, async stop =>
+        await GuardAsync(Timeout, async stop =>
         {
             while (!bytes.IsEmpty) bytes = bytes[await _socket.SendAsync(bytes, stop)..];
         });
@@ -63,7 +66,7 @@ internal sealed class Connection : IDisposable
     {
         (ApiKey api, short version, int id) = _asked.Dequeue();
         byte[] frame = [];
-        await GuardAsync(timeout ?? RequestTimeout, async stop =>
+        await GuardAsync(timeout ?? Timeout, async stop =>
         {
             int size = BinaryPrimitives.ReadInt32BigEndian(await ReadAsync(4, stop));
             if (size is < 4 or > MaxFrame) throw new IOException($"an answer of {size} bytes: this is no broker");

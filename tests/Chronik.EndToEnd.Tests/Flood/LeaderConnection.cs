@@ -1,0 +1,37 @@
+using Chronik.EndToEnd.Tests.Clusters.Wire;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.EndToEnd.Tests.Flood;
+
+/// <summary>A client's connection to the leader of a topic's only partition. After an error, it asks for the leader again.</summary>
+internal sealed class LeaderConnection(ClusterClient client, string topic, Connection connection) : IDisposable
+{
+    /// <summary>Why it has had to connect again.</summary>
+    public List<string> Failures { get; } = [];
+
+    /// <exception cref="RetryException">The node has refused the connection.</exception>
+    public static async Task<Connection> OpenAsync(Address address)
+    {
+        Connection opened = await Connection.OpenAsync(address);
+        opened.Timeout = Eventually.Timeout;
+        await opened.CallAsync(new ApiVersionsRequest(), 0);
+        return opened;
+    }
+
+    public async Task RunAsync(Func<Connection, Task> work)
+    {
+        try
+        {
+            await work(connection);
+        }
+        catch (RetryException failure) when (Failures.Count < 100)
+        {
+            Failures.Add(failure.Message);
+            connection.Dispose();
+            connection = await Eventually.SucceedsAsync(async () => await OpenAsync((await client.LeaderAsync(topic, 0)).Address));
+            await RunAsync(work);
+        }
+    }
+
+    public void Dispose() => connection.Dispose();
+}
