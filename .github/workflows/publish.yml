@@ -1,4 +1,4 @@
-# A tag such as v0.6.0 becomes a release with all packages, the archives of deploy/release, and the container image for x64. To publish
+# A tag such as v0.7.0 becomes a release with all packages, the archives of deploy/release, and the container image for x64. To publish
 # them elsewhere, too, set the variables PACKAGE_FEED and IMAGE (with IMAGE_REGISTRY, unless it is Docker's default) and the secrets below.
 name: Publish
 

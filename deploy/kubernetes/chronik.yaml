@@ -128,7 +128,7 @@ spec:
             weight: 100
       containers:
         - name: chronik
-          image: "chronik:0.6.0"
+          image: "chronik:0.7.0"
           imagePullPolicy: IfNotPresent
           args:
             - --node-id=$(POD_INDEX)

@@ -2,7 +2,7 @@
 replicas: 3
 
 # Build the image with deploy/compose/Dockerfile, and push it to a registry that your cluster uses.
-image: chronik:0.6.0
+image: chronik:0.7.0
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 

@@ -58,7 +58,10 @@ public static class FeatureLevel
     /// </summary>
     public const int Demotable = 8;
 
-    public const int Newest = Demotable;
+    /// <summary>Level 9: the formats of version 0.7, in which a node's own limits cost no record.</summary>
+    public const int Bounded = 9;
+
+    public const int Newest = Bounded;
 
     // Aliases for features that the name of their level does not suggest.
     internal const int ResumableSnapshots = Operable;

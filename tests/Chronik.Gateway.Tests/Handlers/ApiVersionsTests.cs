@@ -43,7 +43,7 @@ public sealed class ApiVersionsTests
         ApiVersionsResponse response = await client.CallAsync(Ask, 4);
         Assert.Equal((2, 2), Finalized(response));
         ApiVersionsResponse.SupportedFeatureKey supported = Assert.Single(response.SupportedFeatures);
-        Assert.Equal(("chronik.level", 1, 8), (supported.Name, supported.MinVersion, supported.MaxVersion));
+        Assert.Equal(("chronik.level", 1, 9), (supported.Name, supported.MinVersion, supported.MaxVersion));
         Assert.Equal(2, response.FinalizedFeaturesEpoch);
         host.Node.Apply(new LevelChanged(3));
         response = await client.CallAsync(Ask, 4);

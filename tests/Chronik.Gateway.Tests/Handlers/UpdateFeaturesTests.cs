@@ -37,8 +37,8 @@ public sealed class UpdateFeaturesTests
     [InlineData(FeatureLevel.Name, 2, 4, "does not support the given upgrade type")]
     [InlineData(FeatureLevel.Name, 2, SafeDowngrade, "Can't downgrade to a newer version")]
     [InlineData(FeatureLevel.Name, 2, UnsafeDowngrade, "Can't downgrade to a newer version")]
-    [InlineData(FeatureLevel.Name, 0, UnsafeDowngrade, "The controller speaks 1 to 8")]
-    [InlineData(FeatureLevel.Name, 9, Upgrade, "The controller speaks 1 to 8")]
+    [InlineData(FeatureLevel.Name, 0, UnsafeDowngrade, "The controller speaks 1 to 9")]
+    [InlineData(FeatureLevel.Name, 10, Upgrade, "The controller speaks 1 to 9")]
     [InlineData("metadata.version", 2, Upgrade, "unknown; only chronik.level can be updated")]
     public async Task Impossible_updates_are_refused_with_the_reason(string feature, short level, sbyte type, string reason)
     {
