@@ -95,6 +95,25 @@ public sealed class NodeTests
         Assert.Equal(1_000, (await fixture.AppendAsync(partition, Idempotent(0, "a"))).LogAppendTimeMs);
     }
 
+    [Theory]
+    [InlineData(0)] // A new producer.
+    [InlineData(7)] // One that the partition has forgotten, or that has written to a deleted topic of this name.
+    public async Task A_late_first_batch_is_not_overtaken(int first)
+    {
+        await using NodeFixture fixture = await NodeFixture.StartAsync();
+        Partition partition = await fixture.CreateAsync("t");
+        Assert.Equal(KafkaError.NotEnoughReplicas, await SendAsync(first + 1, "paid"));
+        Assert.Equal(KafkaError.NotEnoughReplicas, await SendAsync(first + 2, "shipped"));
+        if (first > 0) Assert.Equal(KafkaError.NotEnoughReplicas, await SendAsync(first, "placed"));
+        Assert.Equal(KafkaError.None, await SendAsync(first, "placed"));
+        Assert.Equal(KafkaError.None, await SendAsync(first + 1, "paid"));
+        Assert.Equal(KafkaError.None, await SendAsync(first + 2, "shipped"));
+        Assert.Equal(["placed", "paid", "shipped"], NodeFixture.Values(partition));
+
+        async Task<KafkaError> SendAsync(int sequence, string value) =>
+            (await fixture.AppendAsync(partition, Idempotent(sequence, value))).Error;
+    }
+
     [Fact]
     public async Task Forwarded_batches_start_with_a_producers_first_one()
     {

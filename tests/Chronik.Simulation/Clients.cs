@@ -11,9 +11,11 @@ namespace Chronik.Simulation;
 internal sealed class Clients(Simulation sim, SimRandom random)
 {
     private const int ShortLived = 1_000; // Added to the ids of producers that stop soon.
+    private const int PassingIds = 1_000_000; // Each cluster has a range of this size for producers that send only a few batches.
 
     private bool _stopped;
     private int _topics;
+    private int _passingProducers;
     private long _restUntil;
 
     private List<Group> Partitions => sim.Topics.OfClients;
@@ -77,6 +79,21 @@ internal sealed class Clients(Simulation sim, SimRandom random)
         Repeat(sim.Parameters.IdempotentEvery, () =>
         {
             if (sim.Now < end) Send(brief, group.Index);
+        });
+        BeginPassingProducers(group);
+    }
+
+    /// <summary>Producers start at any time, so their first batches meet all faults.</summary>
+    private void BeginPassingProducers(Group group)
+    {
+        SimProducer? producer = null;
+        Repeat(sim.Parameters.IdempotentEvery, () =>
+        {
+            if (producer is null && random.Chance(0.03))
+                producer = new SimProducer(group.Check, random, (((sim.Former?.Number ?? 0) + 1) * PassingIds) + _passingProducers++);
+            if (producer is null) return;
+            Send(producer, group.Index);
+            if (random.Chance(0.1)) producer = null;
         });
     }
 

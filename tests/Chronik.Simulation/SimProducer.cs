@@ -8,6 +8,10 @@ namespace Chronik.Simulation;
 /// An idempotent producer with several batches in flight. It repeats unanswered batches in order. The log must contain each record once, in
 /// the order of sending.
 /// </summary>
+/// <remarks>
+/// Until its first answer it retries only its oldest batch, as Java's producer does, because each retry may go to another node. Afterwards
+/// it sends all unanswered batches to one node, as librdkafka does.
+/// </remarks>
 internal sealed class SimProducer(RaftGroupChecker check, SimRandom random, int id)
 {
     private const int InFlight = 5;
@@ -15,7 +19,7 @@ internal sealed class SimProducer(RaftGroupChecker check, SimRandom random, int 
 
     private readonly List<Batch> _unanswered = [];
 
-    // Some start shortly before sequence numbers wrap around.
+    // Some are like producers that the partition has forgotten. They start shortly before sequence numbers wrap around.
     private int _sequence = random.Chance(0.5) ? int.MaxValue - random.Next(30) : 0;
     private bool _isKnown;
     private long _sentAt;
@@ -30,11 +34,11 @@ internal sealed class SimProducer(RaftGroupChecker check, SimRandom random, int 
         if (retries)
         {
             _sentAt = now;
-            return [.. _unanswered];
+            return _isKnown ? [.. _unanswered] : [_unanswered[0]];
         }
 
-        // A broker accepts any first sequence number of an unknown producer, so the first batch is sent alone.
-        if (_unanswered.Count == (_isKnown ? InFlight : 1)) return [];
+        // A batch that begins exactly at the wrap looks like the first one of a new producer, so it waits.
+        if (_unanswered.Count == InFlight || (!_isKnown && _unanswered.Count > 0 && _sequence == 0)) return [];
         Batch batch = new(this, _sequence, check.Records.NewKey(), (int)random.Between(1, recordsMax));
         for (int i = 1; i < batch.Records; i++) check.Records.NewKey();
         _sequence = ProducerStates.SequenceAfter(_sequence, batch.Records);
@@ -48,12 +52,17 @@ internal sealed class SimProducer(RaftGroupChecker check, SimRandom random, int 
         if (!_unanswered.Contains(batch)) return; // A second answer to a repeated batch.
         _isKnown = true;
 
-        // Earlier batches are also in the log, or this one would have been refused. Only their answers may be lost.
-        for (bool last = false; !last;)
+        // Earlier batches must be in the log, too. Only their answers may be lost.
+        int earlier = _unanswered.IndexOf(batch);
+        foreach (Batch overtaken in _unanswered.Take(earlier))
         {
-            last = _unanswered[0] == batch;
-            _unanswered.RemoveAt(0);
+            long at = check.Records.Offsets[(int)overtaken.FirstKey];
+            if (at >= 0 && at < offset.Value) continue;
+            throw new SimulationFailure(
+                $"group {check.Name}: sequence {batch.Sequence} of producer {id} has overtaken {overtaken.Sequence}, at offset {offset}");
         }
+
+        _unanswered.RemoveRange(0, earlier + 1);
 
         if (offset.Value <= _lastOffset)
             throw new SimulationFailure($"group {check.Name}: producer {id} was answered offset {offset} after {_lastOffset}");

@@ -14,6 +14,7 @@ internal enum ReplicaFault
     SkipLogStart, // Followers keep the records that their leader deletes.
     InstallAtOnce, // A snapshot becomes durable before the entries that contradict it are gone.
     KeepProducers, // A snapshot does not replace the producers.
+    BeginWithAnyBatch, // An unknown producer begins with the first batch that arrives, even if an earlier one is late.
     TrustOneFollower, // A sleeping leader trusts a single follower instead of a majority.
     TrustAllVoters, // A sleeping leader also trusts voters that never agreed to sleep.
     KeepContact, // A follower stops following its sleeping leader, but its node's pings go on renewing that leader's lease.

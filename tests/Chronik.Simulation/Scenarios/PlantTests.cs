@@ -45,6 +45,7 @@ public sealed class PlantTests
         { "SkipLogStart", 4, 200 },
         { "InstallAtOnce", 2, 400 },
         { "KeepProducers", 9, 400 },
+        { "BeginWithAnyBatch", 2, 100 },
         { "TrustAllVoters", 43, 1_000 },
         { "KeepContact", 1, 200 },
         { "DropTombstones", 5, 4_000 },

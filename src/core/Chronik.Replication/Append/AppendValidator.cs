@@ -6,8 +6,8 @@ namespace Chronik.Replication;
 
 /// <summary>Decides whether the leader takes an append. Accepted batches get their offset; refused ones get the reason.</summary>
 /// <remarks>
-/// NOT_ENOUGH_REPLICAS also stands for "try again later", because every client retries that error. If a batch of a new producer is refused
-/// for now, the producer is deferred: its later batches are refused until that batch comes again.
+/// NOT_ENOUGH_REPLICAS also stands for "try again later", because every client retries that error. <see cref="DeferredProducers"/> hears of
+/// each such refusal of an unknown producer, so that no later batch overtakes the refused one.
 /// </remarks>
 internal sealed class AppendValidator(
     GroupContext group, Leadership leadership, LeaderLease lease, FollowerMonitor followers, StateMachine machine, HeldPayloads held,
@@ -49,25 +49,16 @@ internal sealed class AppendValidator(
         ProducerBatch producer = machine.ProducerOf(batch);
         if ((FindRefusal(request, proposal) ?? RefuseNewcomer(request, producer)) is { } refusal)
         {
-            if (refusal.Error != KafkaError.NotLeaderOrFollower && IsNewProducer(producer)) _deferred.Add(producer, group.Node.NowMs);
+            if (_core.Role == RaftRole.Leader && IsNewProducer(producer)) _deferred.Add(producer, group.Node.NowMs);
             Refuse(request, refusal.Error, refusal.Message);
             return;
         }
 
         if (producer.IsIdempotent)
         {
-            if (IsNewProducer(producer) && _deferred.HasEarlierBatch(producer, group.Node.NowMs))
+            if (RefuseAsFirstBatch(request, producer) is { } early)
             {
-                // The partition accepts any first batch of an unknown producer. If it took this one, the earlier batch that was refused
-                // could never be appended.
-                string reason = $"producer {producer.ProducerId}: an earlier batch was refused, and must be sent again first";
-                Refuse(request, KafkaError.NotEnoughReplicas, reason);
-                return;
-            }
-
-            if (request.IsForwarded && producer.FirstSequence != 0 && !machine.Producers.Knows(producer.ProducerId))
-            {
-                Refuse(request, KafkaError.NotLeaderOrFollower, $"producer {producer.ProducerId}: its first batch has not arrived here");
+                Refuse(request, early.Error, $"producer {producer.ProducerId}: {early.Message}");
                 return;
             }
 
@@ -193,6 +184,19 @@ internal sealed class AppendValidator(
             + $"and new ones are refused from {MemoryAccount.NewPercent} %";
         _newcomers.Write("a producer", reason);
         return (KafkaError.NotEnoughReplicas, reason);
+    }
+
+    /// <summary>If the partition began with a batch that has overtaken another, it could never append that other one.</summary>
+    private (KafkaError Error, string Message)? RefuseAsFirstBatch(BatchAppend request, in ProducerBatch producer)
+    {
+        // A delivery has only one batch in flight.
+        if (!IsNewProducer(producer) || request.IsDelivery || group.Has(ReplicaFault.BeginWithAnyBatch)) return null;
+        // A node that forwards may lose the same earlier batch again and again, so the client must come to the leader itself.
+        if (request.IsForwarded && producer.FirstSequence != 0)
+            return (KafkaError.NotLeaderOrFollower, "its first batch has not arrived here");
+        if (_deferred.TryBegin(producer, group.Node.NowMs)) return null;
+        // After OUT_OF_ORDER_SEQUENCE_NUMBER or UNKNOWN_PRODUCER_ID, librdkafka may give up, and transactions abort.
+        return (KafkaError.NotEnoughReplicas, "the partition does not know it; send the oldest unanswered batch again");
     }
 
     /// <summary>Writes that help to free the disk may use its reserve: deletions of topics, deliveries and cancellations.</summary>
