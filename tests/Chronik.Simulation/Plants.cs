@@ -116,6 +116,9 @@ internal enum ShellFault
 
     /// <summary>An unfit node does not transfer its leaderships.</summary>
     KeepLeading,
+
+    /// <summary>A write to a schedule is answered, although a record with its id still waits in another partition.</summary>
+    AnswerBeforeCancel,
 }
 
 /// <summary>A planted fault with its name for the command line and the documentation.</summary>
@@ -177,6 +180,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Replica == ReplicaFault.ForgetAborted || Transactions != TransactionFault.None ? RunKind.Both
         : Replica is ReplicaFault.IndexAborted or ReplicaFault.TrustSavedIndex ? RunKind.Keys
         : Replica is >= ReplicaFault.DeliverBeforeCommit and <= ReplicaFault.DeleteWaiting ? RunKind.Schedule
+        : Shell == ShellFault.AnswerBeforeCancel ? RunKind.Schedule
         : Replica is ReplicaFault.FinishDeadApart or ReplicaFault.SkipPause ? RunKind.Letters
         : RunKind.Plain;
 

@@ -10,6 +10,7 @@ namespace Chronik.Simulation.Checks;
 internal sealed class DeletionChecker(Simulation sim, RestoreChecker restore)
 {
     private readonly List<Deletion> _waiting = []; // These do not count for a restore yet.
+    private readonly Dictionary<Group, HashSet<RemoteRange>> _inPoints = []; // The objects that any restore point has brought.
 
     /// <summary>A new start of a log is committed.</summary>
     public void RecordsDeleted(Group group, KafkaOffset from, KafkaOffset to) =>
@@ -19,6 +20,18 @@ internal sealed class DeletionChecker(Simulation sim, RestoreChecker restore)
 
     /// <summary>The surviving node may not know of a deletion, or lack records before it.</summary>
     public void TakenOver() => _waiting.Clear();
+
+    /// <summary>A restore point promises its records, even if the log has not recorded their upload.</summary>
+    public void PointPublished()
+    {
+        if (restore.Plan() is not { } plan) return;
+        foreach (Group group in sim.Topics.Living.Skip(1).Where(restore.IsInPoint))
+        {
+            if (plan.TryFind(group.Id) is not { } planned) continue;
+            if (!_inPoints.TryGetValue(group, out HashSet<RemoteRange>? ranges)) _inPoints[group] = ranges = [];
+            ranges.UnionWith(planned.Chosen());
+        }
+    }
 
     /// <summary>Call it after an object is created or deleted. All disks may be lost at this moment.</summary>
     public void StoreChanged(string key, bool isDeleted)
@@ -47,8 +60,10 @@ internal sealed class DeletionChecker(Simulation sim, RestoreChecker restore)
         if (key.StartsWith("points/", StringComparison.Ordinal)) return !isDeleted;
         if (deletion.To is null) return !isDeleted && key.StartsWith(StoreKeys.Clusters, StringComparison.Ordinal);
         PartitionId id = deletion.Group.Id;
-        if (StoreKeys.RangeOf(id, key) is { } range) return isDeleted || range.LogStart > deletion.From;
-        return !isDeleted && key.StartsWith(StoreKeys.Partition(id), StringComparison.Ordinal);
+        if (StoreKeys.RangeOf(id, key) is not { } range)
+            return !isDeleted && key.StartsWith(StoreKeys.Partition(id), StringComparison.Ordinal);
+        bool mayReplaceDeleted = range.First > deletion.From && range.First <= deletion.To;
+        return isDeleted || range.LogStart > deletion.From || mayReplaceDeleted;
     }
 
     private static bool Counts(Deletion deletion, RestorePlan plan)
@@ -57,11 +72,15 @@ internal sealed class DeletionChecker(Simulation sim, RestoreChecker restore)
         return deletion.To is null ? planned is null : planned?.Begin > deletion.From;
     }
 
-    /// <summary>False if the backup never had the deleted records, or if a new topic needs the name of the deleted one.</summary>
+    /// <summary>
+    /// False if neither the log nor a restore point has relied on an object with the deleted records, or if a new topic needs the name of
+    /// the deleted one.
+    /// </summary>
     private bool TakesRecords(Deletion deletion, RestorePlan plan)
     {
         RemoteRangeChecker copy = sim.Store!.Check.Of(deletion.Group);
-        if (deletion.To is { } to) return copy.EverNamed.Any(range => range.Next > deletion.From && range.First < to);
+        IEnumerable<RemoteRange> reliedOn = copy.EverNamed.Concat(_inPoints.GetValueOrDefault(deletion.Group, []));
+        if (deletion.To is { } to) return reliedOn.Any(range => range.Next > deletion.From && range.First < to);
         return copy.Ranges.Count > 0 && !plan.Topics.Any(topic => topic.Topic.Name == deletion.Group.Topic);
     }
 

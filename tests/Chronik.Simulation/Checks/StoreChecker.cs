@@ -148,7 +148,9 @@ internal sealed class StoreChecker
         }
 
         _deletions.StoreChanged(key, isDeleted: false);
-        if (IsBelow(RestorePoint.Prefix(_owner))) Consistency.Check();
+        if (!IsBelow(RestorePoint.Prefix(_owner))) return;
+        _deletions.PointPublished();
+        Consistency.Check();
 
         bool IsBelow(string prefix) => key.StartsWith(prefix, StringComparison.Ordinal);
     }

@@ -27,10 +27,12 @@ internal sealed class MoveTraffic
 
     public event Arrival? Arrived;
 
+    public bool KillsLeaders { get; set; } = true;
+
     /// <summary>A move has reached one of its steps at this node.</summary>
     public void MayKill(Node node)
     {
-        if (_random.Chance(0.01)) _sim.Faults.KillSoon(node);
+        if (KillsLeaders && _random.Chance(0.01)) _sim.Faults.KillSoon(node);
     }
 
     public void Send(ReplicaHost source, Delivery move)

@@ -19,7 +19,20 @@ internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorklo
     private readonly Dictionary<Group, ScheduleChecker> _checkers = [];
     private bool _stopped;
 
+    /// <summary>The acknowledged writes whose id may have waited in another partition.</summary>
+    public int AcknowledgedIds { get; private set; }
+
     public void Begin()
+    {
+        BeginChecks();
+        sim.Repeat(random, 40_000, () => _stopped, () =>
+        {
+            if (sim.Topics.Of(Topics.Later) is [_, ..] groups) sim.AtLeader(random.Pick(groups).Index, random, Write);
+        });
+    }
+
+    /// <summary>For a scenario that writes the records itself.</summary>
+    public void BeginChecks()
     {
         sim.Topics.ForEach(group =>
         {
@@ -35,10 +48,15 @@ internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorklo
             if (changed.Key != ScheduleConfigs.ResumeAt) return;
             foreach (Group group in sim.Topics.Of(Topics.Later)) _checkers[group].Resumes(ConfigValues.Long(changed.Value!));
         };
-        sim.Repeat(random, 40_000, () => _stopped, () =>
-        {
-            if (sim.Topics.Of(Topics.Later) is [_, ..] groups) sim.AtLeader(random.Pick(groups).Index, random, Write);
-        });
+    }
+
+    /// <summary>Schedules a record for the distant future, which replaces the one with the same id.</summary>
+    public void WriteDistant(ReplicaHost leader, int id)
+    {
+        sim.Builder.Clear();
+        long dueMs = sim.Clocks.TrueMs + (2 * ScheduleChecker.DistantMs);
+        leader.AddKeyedRecord(Key, [], Header(ScheduleHeaders.DeliverAt, dueMs), Header(ScheduleHeaders.Id, id));
+        if (!TryWriteId(leader, $"{id}")) Append(leader);
     }
 
     public void Stop() => _stopped = true;
@@ -111,7 +129,10 @@ internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorklo
 
         void Finish(AppendResult appended) => node.Tasks.Run(async () =>
         {
-            if ((await write.FinishAsync(appended)).Error == KafkaError.None) checks.ForEach(check => check());
+            AppendResult answer = sim.Plant.Shell == ShellFault.AnswerBeforeCancel ? appended : await write.FinishAsync(appended);
+            if (answer.Error != KafkaError.None) return;
+            AcknowledgedIds++;
+            checks.ForEach(check => check());
         });
     }
 

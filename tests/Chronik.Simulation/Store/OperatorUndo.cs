@@ -21,7 +21,11 @@ internal sealed class OperatorUndo(Simulation sim, SimRandom random)
     private RestoredTopic? _plan;
     private Dictionary<PartitionId, RemoteRange[]> _namedBefore = [];
     private bool _stopped;
-    private bool _isTooLate; // A list of the plan has expired before the new topic could keep it.
+
+    /// <summary>True if a list of the plan has expired before the new topic could keep it.</summary>
+    public bool IsTooLate { get; private set; }
+
+    private bool IsDelayed => sim.Parameters.Store!.DelaysUndo;
 
     private bool IsCreated => sim.Topics.Committed.Topics.ContainsKey(Topics.Undone);
 
@@ -29,12 +33,12 @@ internal sealed class OperatorUndo(Simulation sim, SimRandom random)
 
     public void Begin()
     {
-        sim.After(
-            random.Between(0, sim.Parameters.Duration), () => sim.Repeat(random, RetryMicros, () => _stopped || IsCreated, Continue));
+        long beginsIn = IsDelayed ? sim.Parameters.Duration / 2 : random.Between(0, sim.Parameters.Duration);
+        sim.After(beginsIn, () => sim.Repeat(random, RetryMicros, () => _stopped || IsCreated, Continue));
         sim.Topics.ForEach(group =>
         {
             // From then on, no deletion is under way that began before the new topic existed.
-            if (group.Topic == Topics.Undone) sim.After(sim.Parameters.Store!.DeadlineMicros, () => _isTooLate |= LacksList(group));
+            if (group.Topic == Topics.Undone) sim.After(sim.Parameters.Store!.DeadlineMicros, () => IsTooLate |= LacksList(group));
         });
     }
 
@@ -49,7 +53,7 @@ internal sealed class OperatorUndo(Simulation sim, SimRandom random)
         if (_plan!.Partitions.All(partition => partition.List is null)) return;
         sim.RunFor(sim.Parameters.Store!.DeadlineMicros);
         // The operator follows the advice of the partition's leader.
-        if (_isTooLate) sim.Retry(() => Submit(new DeleteTopics([TopicReference.ByName(Topics.Undone)])), () => !IsCreated, "a deletion");
+        if (IsTooLate) sim.Retry(() => Submit(new DeleteTopics([TopicReference.ByName(Topics.Undone)])), () => !IsCreated, "a deletion");
     }
 
     /// <summary>The plan of a partition of the new topic.</summary>
@@ -86,8 +90,8 @@ internal sealed class OperatorUndo(Simulation sim, SimRandom random)
 
     private void Continue()
     {
-        if (_command is not null) Submit();
-        else if (!IsPlanning) Plan(random.Pick(sim.Nodes));
+        if (_command is not null && !IsDelayed) Submit();
+        else if (_command is null && !IsPlanning) Plan(random.Pick(sim.Nodes));
     }
 
     private void Plan(Node node)

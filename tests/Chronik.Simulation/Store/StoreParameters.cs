@@ -70,6 +70,9 @@ internal sealed record StoreParameters
     /// <summary>True if an operator runs 'topic restore'.</summary>
     public bool HasUndo { get; init; }
 
+    /// <summary>True if that command makes its plan in the middle of the run, and creates the topic only at the end.</summary>
+    public bool DelaysUndo { get; init; }
+
     /// <inheritdoc cref="Parameters.HasConsumer"/>
     public bool HasConsumer { get; init; }
 
