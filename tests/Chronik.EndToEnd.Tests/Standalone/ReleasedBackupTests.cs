@@ -13,6 +13,7 @@ public sealed class ReleasedBackupTests : IAsyncLifetime
     private const string Level5 = "0.3-level5-with-store";
     private const string Level6 = "0.4-killed-with-store";
     private const string Level7 = "0.5-killed-with-store";
+    private const string Level8 = "0.6-killed-with-store";
 
     private readonly BrokerProcess _broker = new()
     {
@@ -29,6 +30,7 @@ public sealed class ReleasedBackupTests : IAsyncLifetime
     [InlineData(Level5)]
     [InlineData(Level6)]
     [InlineData(Level7)]
+    [InlineData(Level8)]
     public async Task A_store_is_restored_and_gets_the_later_records(string release)
     {
         await ReleasedFolder.UnpackAsync(_broker, release);
@@ -47,6 +49,7 @@ public sealed class ReleasedBackupTests : IAsyncLifetime
     [InlineData(Level5)]
     [InlineData(Level6)]
     [InlineData(Level7)]
+    [InlineData(Level8)]
     public async Task An_upgraded_broker_goes_on_with_its_store_and_writes_checksums_only_from_level_7_on(string release)
     {
         await ReleasedFolder.StartAsync(_broker, release);
@@ -54,7 +57,7 @@ public sealed class ReleasedBackupTests : IAsyncLifetime
         await ChronikAsync("produce added", "described\n");
         await CopiedAsync("described");
         await WriteAsync("upgraded");
-        Assert.Equal(release == Level7, StoreHas("cluster", "checksum"));
+        Assert.Equal(release is Level7 or Level8, StoreHas("cluster", "checksum"));
 
         await ChronikAsync($"cluster level {FeatureLevel.Newest}");
         await WriteAsync("raised");
@@ -83,6 +86,10 @@ public sealed class ReleasedBackupTests : IAsyncLifetime
         Assert.Matches(@"^2090-01-01\S+\t0\t1\tid1\t-\n$", await ChronikAsync("schedule list later"));
         Assert.Matches("anna.*SCRAM-SHA-512", await ChronikAsync("user list"));
         Assert.Equal("three\n", await ChronikAsync("consume jobs --share-group workers -n 1 --release"));
+        if (release != Level8) return;
+
+        // The first 33 records are in a joined object.
+        Assert.Equal(string.Concat(Enumerable.Range(1, 40).Select(number => $"{number}\n")), await ChronikAsync("consume many"));
     }
 
     private async Task RestoreAsync()

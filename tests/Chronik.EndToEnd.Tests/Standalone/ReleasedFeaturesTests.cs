@@ -73,6 +73,18 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
         Assert.Contains("\"dropped\":3,", await ChronikAsync("group describe dropping --json"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Level_8_keeps_its_ordered_queue_and_joined_objects()
+    {
+        await ReleasedFolder.StartAsync(_broker, "0.6-killed-with-store");
+        await AssertCopiedTopicsAsync();
+        Assert.Contains("share.ordering\tkey", await ChronikAsync("group config ordered"), StringComparison.Ordinal);
+        Assert.Matches("steps\t0\t1\t4\t3\t", await ChronikAsync("group describe ordered"));
+        string taken = await ChronikAsync("consume steps --share-group ordered -n 3 --follow");
+        Assert.Equal("paid\nother\nshipped\n", taken); // The second record of the key waits until the first is accepted.
+        await ChronikAsync("cluster verify");
+    }
+
     /// <summary>The first 16 digits that `LC_ALL=C sort | sha256sum` prints.</summary>
     private static string Digest(IEnumerable<string> lines) => Convert.ToHexStringLower(
         SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines.Order(StringComparer.Ordinal)) + "\n")))[..16];
