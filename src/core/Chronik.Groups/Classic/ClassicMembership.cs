@@ -52,6 +52,9 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
     /// <summary>Members that have not sent SyncGroup in this generation.</summary>
     public HashSet<string> PendingSync { get; } = [];
 
+    /// <summary>Static members that have returned during the write of an earlier one; null without such a write.</summary>
+    public List<StaticReplacement>? UnwrittenReplacements { get; set; }
+
     /// <summary>Members whose JoinGroup waits for its answer.</summary>
     public int WaitingJoins { get; private set; }
 

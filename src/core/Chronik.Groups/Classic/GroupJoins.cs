@@ -236,11 +236,13 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         GroupMember member = group.ReplaceStatic(instanceId, oldId, newId, join.Call.Origin.ClientId, join.Call.Origin.ClientHost);
         UpdateMember(group, member, join);
         group.RestartSession(member);
+        bool hasSameVote = old.Protocols.Select(protocol => protocol.Name).SequenceEqual(join.Protocols.Select(protocol => protocol.Name));
         switch (group.State)
         {
-            case GroupState.Stable when group.SelectProtocol() == group.ProtocolName:
-                int generation = group.Generation;
-                group.AppendMetadata(assignments: null, error => FinishReplacement(group, generation, old, member, leaderBefore, error));
+            case GroupState.Stable when hasSameVote || group.SelectProtocol() == group.ProtocolName:
+                StaticReplacement replacement = new(group.Generation, old, member, leaderBefore);
+                if (group.UnwrittenReplacements is { } unwritten) unwritten.Add(replacement);
+                else WriteReplacements(group, [replacement]);
                 break;
 
             // The leader may already be assigning partitions to the old id, so the new one would get none.
@@ -256,17 +258,27 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         }
     }
 
+    /// <summary>The record holds the whole group, so all members that return during one write share the next one.</summary>
+    private void WriteReplacements(ClassicMembership group, List<StaticReplacement> replacements)
+    {
+        List<StaticReplacement> next = [];
+        group.UnwrittenReplacements = next;
+        group.AppendMetadata(assignments: null, error =>
+        {
+            group.UnwrittenReplacements = null;
+            foreach (StaticReplacement replacement in replacements) FinishReplacement(group, replacement, error);
+            if (next.Exists(replacement => replacement.IsWaitingIn(group))) WriteReplacements(group, next);
+        });
+    }
+
     /// <summary>
     /// Answers the join of a static member that has returned, once the write of its new member id has succeeded or failed.
     /// </summary>
-    private void FinishReplacement(
-        ClassicMembership group, int generation, GroupMember old, GroupMember member, string? leaderBefore, KafkaError error)
+    private void FinishReplacement(ClassicMembership group, StaticReplacement replacement, KafkaError error)
     {
-        // Another change may have answered the join meanwhile: the member left, or is part of a rebalance.
-        bool isCurrent = group.State == GroupState.Stable && group.Generation == generation
-            && group.TryGetMember(member.Id, out GroupMember? current) && current == member;
-        if (!isCurrent || member.WaitingJoin is not { } join) return;
-        group.SetWaitingJoin(member, null);
+        if (!replacement.IsWaitingIn(group)) return;
+        (_, GroupMember old, GroupMember member, string? leaderBefore) = replacement;
+        GroupCall join = group.SetWaitingJoin(member, null)!;
         if (error == KafkaError.None)
         {
             bool isLeader = group.IsLeader(member.Id);
