@@ -87,6 +87,9 @@ public sealed class GroupCoordinator : Coordinator
     /// <summary>The committed offsets of all groups.</summary>
     public int OffsetCount => _table.OffsetCount;
 
+    /// <inheritdoc cref="GroupTable.AssignmentCount"/>
+    internal long AssignmentCount => _table.AssignmentCount;
+
     protected override CoordinatorState State => _table;
 
     /// <summary>Takes one record of the log.</summary>

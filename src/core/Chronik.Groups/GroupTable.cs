@@ -56,6 +56,9 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     /// <summary>Committed offsets of all groups.</summary>
     public int OffsetCount { get; set; }
 
+    /// <summary>How many assignments the coordinator has computed.</summary>
+    public long AssignmentCount { get; set; }
+
     public bool TryFind(string groupId, [MaybeNullWhen(false)] out Group group) => Groups.TryGetValue(groupId, out group);
 
     /// <summary>Returns false when there is no group of that type.</summary>

@@ -9,18 +9,23 @@ internal sealed class NameList : IReadOnlyList<string>, IEquatable<NameList>
 
     private readonly string[] _sorted;
 
-    private NameList(string[] sorted) => _sorted = sorted;
+    private NameList(string[] sorted)
+    {
+        _sorted = sorted;
+        Bytes = sorted.Sum(name => 32L + (sizeof(char) * name.Length));
+    }
 
     public int Count => _sorted.Length;
 
     /// <summary>Approximate memory.</summary>
-    public long Bytes => _sorted.Sum(name => 32L + (sizeof(char) * name.Length));
+    public long Bytes { get; }
 
     public string this[int index] => _sorted[index];
 
     public static NameList From(IEnumerable<string> names)
     {
-        string[] sorted = [.. new SortedSet<string>(names, StringComparer.Ordinal)];
+        string[] sorted = [.. names.Distinct()];
+        Array.Sort(sorted, StringComparer.Ordinal);
         return sorted.Length == 0 ? Empty : new NameList(sorted);
     }
 

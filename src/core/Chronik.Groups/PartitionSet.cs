@@ -57,10 +57,18 @@ internal sealed class PartitionSet : IReadOnlyList<GrantedPartition>, IEquatable
 
     public bool Overlaps(PartitionSet other) => Count > 0 && other.Count > 0 && Intersect(other).Count > 0;
 
-    public bool IsSubsetOf(PartitionSet other) => Count <= other.Count && Except(other).Count == 0;
+    public bool IsSubsetOf(PartitionSet other) => ReferenceEquals(this, other) || (Count <= other.Count && Except(other).Count == 0);
 
     /// <summary>True when both have the same partitions, whatever their epochs.</summary>
-    public bool HasSamePartitions(PartitionSet other) => Count == other.Count && IsSubsetOf(other);
+    public bool HasSamePartitions(PartitionSet other)
+    {
+        if (ReferenceEquals(this, other)) return true;
+        if (Count != other.Count) return false;
+        for (int i = 0; i < _sorted.Length; i++)
+            if (_sorted[i].Id != other._sorted[i].Id)
+                return false;
+        return true;
+    }
 
     /// <summary>Makes an item for each topic, with its partitions in order: messages and records have them in this form.</summary>
     public List<T> ByTopic<T>(Func<Guid, List<int>, T> item) =>

@@ -62,6 +62,7 @@ internal sealed class TopicOwnership : IComparable<TopicOwnership>
     /// <summary>Gives each free partition to the subscriber with the fewest partitions.</summary>
     public void AssignFree(int[] load)
     {
+        if (!_owners.Contains(Free)) return;
         PriorityQueue<int, (int Load, int Member)> leastLoaded = new(_subscribers.Select(member => (member, (load[member], member))));
         for (int partition = 0; partition < _owners.Length; partition++)
         {
@@ -76,6 +77,8 @@ internal sealed class TopicOwnership : IComparable<TopicOwnership>
     /// <summary>Reassigns partitions from the most to the least loaded subscribers. Returns true if an owner has changed.</summary>
     public bool Balance(int[] load)
     {
+        // Most topics are balanced already, and sorting their subscribers would take most of an assignment's time.
+        if (_owners.Length == 0 || _owners.Max(owner => load[owner]) - _subscribers.Min(member => load[member]) <= 1) return false;
         Dictionary<int, Stack<int>> partitionsOf = [];
         for (int partition = 0; partition < _owners.Length; partition++)
         {

@@ -6,15 +6,26 @@ namespace Chronik.Groups;
 /// <summary>The state of a consumer group (KIP-848).</summary>
 internal sealed record ConsumerGroup : GroupImage<ConsumerGroup, ConsumerMember>
 {
-    /// <summary>The member ids of static members, by instance id.</summary>
-    public ImmutableDictionary<string, string> StaticMembers { get; init; } =
-        ImmutableDictionary.Create<string, string>(StringComparer.Ordinal);
-
     /// <summary>
     /// The topics that match each regular expression of the members. A new expression has no entry until its search ends.
     /// </summary>
     public ImmutableSortedDictionary<string, ResolvedTopics> Expressions { get; init; } =
         ImmutableSortedDictionary.Create<string, ResolvedTopics>(StringComparer.Ordinal);
+
+    /// <summary>The regular expressions that members subscribe to.</summary>
+    public Tally<string> SubscribedExpressions { get; private init; } = Tally<string>.Empty;
+
+    /// <summary>The partitions in the members' current assignments.</summary>
+    public Tally<PartitionId> Assigned { get; private init; } = Tally<PartitionId>.Empty;
+
+    /// <summary>The partitions that members must give back.</summary>
+    public Tally<PartitionId> Revoked { get; private init; } = Tally<PartitionId>.Empty;
+
+    public ClassicSubgroup Classic { get; private init; } = ClassicSubgroup.Empty;
+
+    /// <summary>The topics that any member reads, by name or by expression. Names may repeat.</summary>
+    public IEnumerable<string> SubscribedTopics => SubscribedNames.Keys.Concat(
+        Expressions.Where(found => SubscribedExpressions.Contains(found.Key)).SelectMany(found => found.Value.Topics));
 
     /// <summary>The assignor that most members ask for.</summary>
     public string AssignorName => Members.Values
@@ -28,7 +39,7 @@ internal sealed record ConsumerGroup : GroupImage<ConsumerGroup, ConsumerMember>
     public NameList TopicsOf(ConsumerMember member)
     {
         if (member.Expression is null || !Expressions.TryGetValue(member.Expression, out ResolvedTopics? matched)) return member.Topics;
-        return matched.Topics.Count > 0 ? NameList.From(member.Topics.Concat(matched.Topics)) : member.Topics;
+        return member.Topics.Count == 0 ? matched.Topics : NameList.From(member.Topics.Concat(matched.Topics));
     }
 
     /// <summary>Checks that the sender is a classic member. A static member must also use its current member id.</summary>
@@ -43,27 +54,24 @@ internal sealed record ConsumerGroup : GroupImage<ConsumerGroup, ConsumerMember>
         return Members.GetValueOrDefault(memberId)?.Classic is null ? KafkaError.UnknownMemberId : KafkaError.None;
     }
 
-    /// <summary>
-    /// Adds or replaces a member, and updates <c>StaticMembers</c>. In a log that an older version wrote, a member's instance id may
-    /// change. Its old instance id then becomes free.
-    /// </summary>
-    public override ConsumerGroup With(ConsumerMember member)
+    protected override ConsumerGroup Replace(ConsumerMember? old, ConsumerMember? next)
     {
-        if (Members.GetValueOrDefault(member.Id)?.InstanceId == member.InstanceId) return base.With(member);
-        ImmutableDictionary<string, string> others = StaticMembersWithout(member.Id);
-        return base.With(member) with { StaticMembers = member.InstanceId is { } id ? others.SetItem(id, member.Id) : others };
+        ConsumerGroup group = base.Replace(old, next) with
+        {
+            Assigned = Replace(Assigned, old?.Assigned ?? PartitionSet.Empty, next?.Assigned ?? PartitionSet.Empty),
+            Revoked = Replace(Revoked, old?.Revoked ?? PartitionSet.Empty, next?.Revoked ?? PartitionSet.Empty),
+            Classic = Classic.Replace(old, next),
+        };
+        if (old?.Expression == next?.Expression) return group;
+        Tally<string> expressions = SubscribedExpressions.Replace(ExpressionOf(old), ExpressionOf(next), out bool haveChanged);
+        return group with { SubscribedExpressions = expressions, ComparedWith = haveChanged ? null : group.ComparedWith };
+
+        static string[] ExpressionOf(ConsumerMember? member) => member?.Expression is { } expression ? [expression] : [];
     }
 
-    public override ConsumerGroup Without(string memberId) =>
-        base.Without(memberId) with { StaticMembers = StaticMembersWithout(memberId) };
-
-    private ImmutableDictionary<string, string> StaticMembersWithout(string memberId)
-    {
-        string? instanceId = Members.GetValueOrDefault(memberId)?.InstanceId;
-        if (instanceId is null) return StaticMembers;
-        bool holdsInstanceId = StaticMembers.GetValueOrDefault(instanceId) == memberId;
-        return holdsInstanceId ? StaticMembers.Remove(instanceId) : StaticMembers;
-    }
+    private static Tally<PartitionId> Replace(Tally<PartitionId> all, PartitionSet old, PartitionSet next) => old.HasSamePartitions(next)
+        ? all
+        : all.Replace(old.Except(next).Select(partition => partition.Id), next.Except(old).Select(partition => partition.Id));
 }
 
 /// <summary>The topics that a regular expression matched, and the time at which the group got this result.</summary>
@@ -77,12 +85,7 @@ internal sealed record ConsumerMember : ImageMember
 
     private const int Overhead = 768;
     private const long BytesPerPartition = 24;
-
-    /// <summary>The group.instance.id of a static member, or null.</summary>
-    public string? InstanceId { get; init; }
-
-    /// <summary>Subscribed names, sorted and without repetitions.</summary>
-    public NameList Topics { get; init; } = NameList.Empty;
+    private const long BytesPerOwnedPartition = 72; // In the indexes of the group.
 
     /// <summary>Subscribes to all topics that match; null for none.</summary>
     public string? Expression { get; init; }
@@ -114,7 +117,8 @@ internal sealed record ConsumerMember : ImageMember
     /// <summary>Approximate memory. The instance id counts twice, because the group also has it as a key.</summary>
     public override long Bytes => Overhead + Topics.Bytes + (Classic?.Bytes ?? 0)
         + (sizeof(char) * (IdsLength + (2L * (InstanceId?.Length ?? 0)) + (Expression?.Length ?? 0)))
-        + (BytesPerPartition * (Assigned.Count + Revoked.Count + Target.Count));
+        + (BytesPerPartition * (Assigned.Count + Revoked.Count + Target.Count))
+        + (BytesPerOwnedPartition * (Assigned.Count + Revoked.Count));
 
     public override bool HasSubscriptionOf(ImageMember earlier) =>
         earlier is ConsumerMember known && Topics.Equals(known.Topics) && Expression == known.Expression;

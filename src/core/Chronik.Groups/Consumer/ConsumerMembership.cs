@@ -16,16 +16,18 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     private HashSet<string>? _subscribedTopics; // The topics that members read; null until they are asked for.
     private NameList _expressions = NameList.Empty; // The regular expressions of all members.
     private TopicSearch? _lastSearch;
+    private bool _hasNewExpression; // True if the last search lacks one of the expressions.
     private long _searchedAtMs;
     private bool _isDowngradeDue;
 
     public override string TypeName => "consumer";
 
-    protected override bool KnowsSubscriptions => _expressions.All(Image.Expressions.ContainsKey);
+    /// <summary>Each step drops the results of expressions that no member has, so the counts tell.</summary>
+    protected override bool KnowsSubscriptions => Image.Expressions.Count >= _expressions.Count;
 
     public override bool IsSubscribedTo(string topic)
     {
-        _subscribedTopics ??= [.. Image.Members.Values.SelectMany(Image.TopicsOf)];
+        _subscribedTopics ??= [.. Image.SubscribedTopics];
         return _subscribedTopics.Contains(topic);
     }
 
@@ -58,13 +60,11 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     private void SearchTopicsIfDue(in RequestOrigin origin)
     {
         if (_expressions.Count == 0) return;
-        bool hasNewExpression = _lastSearch is null || _expressions.Any(expression => !_lastSearch.Expressions.Contains(expression));
-        bool haveTopicsChanged = _lastSearch is null || !_lastSearch.Covers(Table.Topics);
-        bool isOutdated = haveTopicsChanged
-            || Table.Now >= _searchedAtMs + SearchAgainAfterMs
-            || _expressions.Any(expression => !Image.Expressions.ContainsKey(expression));
-        bool isDue = hasNewExpression || (isOutdated && Table.Now >= _searchedAtMs + SearchPauseMs);
+        bool isOutdated = _lastSearch is null || !_lastSearch.Covers(Table.Topics)
+            || Table.Now >= _searchedAtMs + SearchAgainAfterMs || !KnowsSubscriptions;
+        bool isDue = _hasNewExpression || (isOutdated && Table.Now >= _searchedAtMs + SearchPauseMs);
         if (!isDue) return;
+        _hasNewExpression = false;
         _lastSearch = new TopicSearch(Id, _expressions, Table.Topics!, origin.MaySee);
         _searchedAtMs = Table.Now;
         Table.Effects.Searches.Add(_lastSearch);
@@ -78,12 +78,17 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     protected override bool HasUnloggedChanges(ConsumerGroup before, ConsumerGroup after) =>
         !ReferenceEquals(before.Members, after.Members);
 
-    protected override void OnImageChanged(ConsumerGroup before)
+    protected override void OnImageChanged(ConsumerGroup before, IEnumerable<string> changedMembers)
     {
         _subscribedTopics = null;
         _isDowngradeDue = Downgrade.IsDue(Image);
-        _expressions = NameList.From(Image.Members.Values.Select(member => member.Expression).OfType<string>());
-        base.OnImageChanged(before);
+        if (!ReferenceEquals(before.SubscribedExpressions, Image.SubscribedExpressions))
+        {
+            _expressions = NameList.From(Image.SubscribedExpressions.Keys);
+            _hasNewExpression = _expressions.Any(expression => _lastSearch?.Expressions.Contains(expression) != true);
+        }
+
+        base.OnImageChanged(before, changedMembers);
     }
 
     protected override void OnAnswering(GroupInput input)

@@ -38,6 +38,7 @@ internal sealed class ConsumerRecords()
 
     protected override IEnumerable<CoordinatorRecord> OtherChanges(GroupRecordKey key, ConsumerGroup before, ConsumerGroup after)
     {
+        if (ReferenceEquals(before.Expressions, after.Expressions)) yield break;
         foreach (string expression in before.Expressions.Keys)
             if (!after.Expressions.ContainsKey(expression))
                 yield return (key with { Item = expression }).Tombstone();

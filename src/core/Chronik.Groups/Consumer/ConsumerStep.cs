@@ -12,9 +12,6 @@ namespace Chronik.Groups;
 internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, GroupTimings timings)
     : ImageStep<ConsumerGroup, ConsumerMember>(before, table, timings)
 {
-    private HashSet<PartitionId>? _owned; // The partitions that any member owns. Computed when first needed.
-    private ClassicSubgroup? _classicSubgroup;
-
     protected override GroupAnswer? Admit(GroupInput input)
     {
         if (input.Heartbeat is { } heartbeat) return Admit(input, heartbeat);
@@ -46,7 +43,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
                 bool isClassicInvolved = predecessor.Classic is not null || input.Join is not null;
                 if (!predecessor.IsAway && !isClassicInvolved)
                     return Refuse(input, KafkaError.UnreleasedInstanceId, $"Instance {instanceId} is still member {holder}.");
-                Image = Image.Without(holder);
+                DropMember(holder);
                 member = predecessor with { Id = heartbeat.MemberId, Epoch = 0 };
             }
             else if (holder is null)
@@ -120,7 +117,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     {
         if (member is null) return RefuseUnknown(input);
         if (heartbeat.MemberEpoch == ConsumerMember.StaticLeaveEpoch)
-            Image = Image.With(member with { Epoch = ConsumerMember.StaticLeaveEpoch, Revoked = PartitionSet.Empty });
+            PutMember(member with { Epoch = ConsumerMember.StaticLeaveEpoch, Revoked = PartitionSet.Empty });
         else Remove(member.Id);
         return new GroupAnswer(new ConsumerGroupHeartbeatResponse { MemberId = member.Id, MemberEpoch = heartbeat.MemberEpoch });
     }
@@ -152,27 +149,24 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     {
         foreach ((string expression, NameList topics) in search.Results)
         {
-            if (!IsUsed(expression)) continue;
+            if (!Image.SubscribedExpressions.Contains(expression)) continue;
             if (Image.Expressions.TryGetValue(expression, out ResolvedTopics? known) && known.Topics.Equals(topics)) continue;
-            Image = Image with { Expressions = Image.Expressions.SetItem(expression, new ResolvedTopics(topics, Now)) };
+            Image = Image with { Expressions = Image.Expressions.SetItem(expression, new ResolvedTopics(topics, Now)), ComparedWith = null };
             MustRebalance = true;
         }
     }
 
-    private bool IsUsed(string expression) => Image.Members.Values.Any(member => member.Expression == expression);
-
     protected override void UpdateGroupEpoch()
     {
-        if (!MustRebalance && ReferenceEquals(Image.ComparedWith, Topics)) return;
-        if (MustRebalance && !Image.Expressions.IsEmpty)
+        if (ReferenceEquals(Image.ComparedWith, Topics))
         {
-            IEnumerable<string> unused = Image.Expressions.Keys.Where(expression => !IsUsed(expression));
-            Image = Image with { Expressions = Image.Expressions.RemoveRange(unused) };
+            RaiseEpochIfChanged(Image.TopicsHash);
+            return;
         }
 
-        Image = Image with { ComparedWith = Topics };
-        NameList subscribed = NameList.From(Image.Members.Values.SelectMany(Image.TopicsOf));
-        RaiseEpochIfChanged(TopicsHash.Of(ExistingTopics(subscribed)));
+        IEnumerable<string> unused = Image.Expressions.Keys.Where(expression => !Image.SubscribedExpressions.Contains(expression));
+        Image = Image with { ComparedWith = Topics, Expressions = Image.Expressions.RemoveRange(unused) };
+        RaiseEpochIfChanged(TopicsHash.Of(ExistingTopics(NameList.From(Image.SubscribedTopics))));
     }
 
     protected override void Assign()
@@ -185,17 +179,8 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         for (int i = 0; i < members.Length; i++) PutMember(members[i] with { Target = targets[i] });
     }
 
-    private HashSet<PartitionId> OwnedPartitions()
-    {
-        HashSet<PartitionId> owned = [];
-        foreach (ConsumerMember member in Image.Members.Values)
-        {
-            owned.UnionWith(member.Assigned.Select(partition => partition.Id));
-            if (Limits.PlantedFault != GroupFault.ForgetRevoked) owned.UnionWith(member.Revoked.Select(partition => partition.Id));
-        }
-
-        return owned;
-    }
+    private bool IsOwned(PartitionId partition) =>
+        Image.Assigned.Contains(partition) || (Limits.PlantedFault != GroupFault.ForgetRevoked && Image.Revoked.Contains(partition));
 
     protected override GroupAnswer Answer(GroupInput input)
     {
@@ -205,8 +190,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         if (!Image.IsAtTarget(member))
             member = Reconcile(member, ConsumerMessages.OwnedBy(heartbeat), input.Join is null ? heartbeat.MemberEpoch : null);
         if (input.Join is null) return new GroupAnswer(HeartbeatResponseOf(member, heartbeat));
-        _classicSubgroup ??= new ClassicSubgroup(Image);
-        return new GroupAnswer(_classicSubgroup.JoinResponseOf(member, input.Call!.Version));
+        return new GroupAnswer(ClassicSubgroup.JoinResponseOf(Image, member, input.Call!.Version));
     }
 
     /// <summary>Answers the heartbeat of a classic member. Such a member must join again to give partitions back, or to get some.</summary>
@@ -220,8 +204,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
 
         // From now on, the member has its rebalance timeout to give back the partitions outside its target.
         if (!member.Assigned.IsSubsetOf(member.Target)) member = Reconcile(member, reported: null, usedEpoch: null);
-        _owned ??= OwnedPartitions();
-        return Reconciliation.IsDue(member, Image.AssignmentEpoch, _owned) ? KafkaError.RebalanceInProgress : KafkaError.None;
+        return Reconciliation.IsDue(member, Image.AssignmentEpoch, IsOwned) ? KafkaError.RebalanceInProgress : KafkaError.None;
     }
 
     /// <summary>Moves a member one step towards its target assignment, and stores the member in the image.</summary>
@@ -232,8 +215,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     {
         if (Limits.PlantedFault == GroupFault.TrustSilence) reported ??= PartitionSet.Empty;
         int epoch = Limits.PlantedFault == GroupFault.RunAhead ? Image.Epoch : Image.AssignmentEpoch;
-        _owned ??= OwnedPartitions();
-        ConsumerMember next = Reconciliation.Advance(member, epoch, reported, _owned);
+        ConsumerMember next = Reconciliation.Advance(member, epoch, reported, IsOwned);
         return AdvanceMember(member, next, usedEpoch);
     }
 

@@ -9,42 +9,32 @@ namespace Chronik.Groups;
 internal static class Reconciliation
 {
     /// <summary>True when the member has to give something back, or can get something.</summary>
-    public static bool IsDue(ConsumerMember member, int epoch, HashSet<PartitionId> owned) =>
+    public static bool IsDue(ConsumerMember member, int epoch, Func<PartitionId, bool> isOwned) =>
         member.Revoked.Count > 0 || member.Epoch != epoch
-        || member.Target.Except(member.Assigned).Any(partition => !owned.Contains(partition.Id));
+        || member.Target.Except(member.Assigned).Any(partition => !isOwned(partition.Id));
 
     /// <param name="member">The member.</param>
     /// <param name="epoch">The epoch of the targets.</param>
     /// <param name="reported">What the client says that it owns; null when it did not say, and so owns what it had.</param>
-    /// <param name="owned">The partitions that any member owns. This method adds and removes partitions.</param>
-    public static ConsumerMember Advance(ConsumerMember member, int epoch, PartitionSet? reported, HashSet<PartitionId> owned)
+    /// <param name="isOwned">Whether any member owns a partition before this step.</param>
+    public static ConsumerMember Advance(ConsumerMember member, int epoch, PartitionSet? reported, Func<PartitionId, bool> isOwned)
     {
-        if (member.Revoked.Count > 0)
+        PartitionSet released = member.Revoked;
+        if (released.Count > 0)
         {
-            if (reported is null || reported.Overlaps(member.Revoked)) return member;
-            Release(member.Revoked);
+            if (reported is null || reported.Overlaps(released)) return member;
             member = member with { Revoked = PartitionSet.Empty };
         }
 
         if (member.Epoch == epoch && member.Assigned.HasSamePartitions(member.Target)) return member;
         PartitionSet kept = member.Assigned.Intersect(member.Target);
         PartitionSet toRevoke = member.Assigned.Except(member.Target);
-        if (toRevoke.Count > 0)
-        {
-            if (reported is null || reported.Overlaps(toRevoke))
-                return member with { PreviousEpoch = member.Epoch, Assigned = kept, Revoked = toRevoke };
-            Release(toRevoke);
-        }
+        if (toRevoke.Count > 0 && (reported is null || reported.Overlaps(toRevoke)))
+            return member with { PreviousEpoch = member.Epoch, Assigned = kept, Revoked = toRevoke };
 
         PartitionSet free = PartitionSet.From(
-            member.Target.Except(kept).Select(partition => partition.Id).Where(partition => !owned.Contains(partition)), epoch);
-        foreach (GrantedPartition partition in free) owned.Add(partition.Id);
+            member.Target.Except(kept).Select(partition => partition.Id).Where(id => released.Contains(id) || !isOwned(id)), epoch);
         if (member.Epoch == epoch && free.Count == 0 && toRevoke.Count == 0) return member;
         return member with { PreviousEpoch = member.Epoch, Epoch = epoch, Assigned = kept.Union(free) };
-
-        void Release(PartitionSet partitions)
-        {
-            foreach (GrantedPartition partition in partitions) owned.Remove(partition.Id);
-        }
     }
 }

@@ -6,10 +6,12 @@ namespace Chronik.Groups;
 internal static class ImageChanges
 {
     /// <param name="inputs">The inputs that led from one image to the other.</param>
-    public static List<RebalanceEvent> Between<TImage, TMember>(TImage before, TImage after, IReadOnlyList<GroupInput> inputs)
+    public static List<RebalanceEvent> Between<TImage, TMember>(
+        TImage before, GroupDecision<TImage> decision, IReadOnlyList<GroupInput> inputs)
         where TImage : GroupImage<TImage, TMember>, new()
         where TMember : ImageMember
     {
+        TImage after = decision.Image;
         List<RebalanceEvent> changes = [];
         if (after.Epoch == before.Epoch) return changes;
         Dictionary<string, string> expiries = [];
@@ -21,9 +23,9 @@ internal static class ImageChanges
             if (input.Request is LeaveGroupRequest leave) leave.Members.ForEach(member => reasons[member.MemberId] = member.Reason);
         }
 
-        foreach (TMember member in before.Members.Values.Where(member => !after.Members.ContainsKey(member.Id)))
+        foreach (TMember member in ChangedIn(before).Where(member => !after.Members.ContainsKey(member.Id)))
             Add(expiries.GetValueOrDefault(member.Id, RebalanceCause.Left), member);
-        foreach (TMember member in after.Members.Values)
+        foreach (TMember member in ChangedIn(after))
         {
             if (!before.Members.TryGetValue(member.Id, out TMember? known)) Add(RebalanceCause.Joined, member);
             else if (!member.HasSubscriptionOf(known)) Add(RebalanceCause.SubscriptionChanged, member);
@@ -31,6 +33,8 @@ internal static class ImageChanges
 
         if (changes.Count == 0 && after.TopicsHash != before.TopicsHash) changes.Add(new RebalanceEvent(RebalanceCause.TopicsChanged));
         return changes;
+
+        IEnumerable<TMember> ChangedIn(TImage image) => decision.Changed.Select(image.Members.GetValueOrDefault).OfType<TMember>();
 
         void Add(string cause, TMember member) => changes.Add(RebalanceEvent.Of(cause, member, reasons.GetValueOrDefault(member.Id)));
     }

@@ -8,6 +8,9 @@ namespace Chronik.Groups;
 /// epoch catches up when new target assignments are computed. A member's epoch catches up when the member has given back the work outside
 /// its target.
 /// </summary>
+/// <remarks>
+/// A request must not visit all members. So <see cref="Replace"/> keeps an index for each question about them. Indexes are not in the log.
+/// </remarks>
 internal abstract record GroupImage<TImage, TMember>
     where TImage : GroupImage<TImage, TMember>, new()
     where TMember : ImageMember
@@ -28,8 +31,16 @@ internal abstract record GroupImage<TImage, TMember>
     public ImmutableSortedDictionary<string, TMember> Members { get; init; } =
         ImmutableSortedDictionary.Create<string, TMember>(StringComparer.Ordinal);
 
-    /// <summary>The catalogue that <see cref="TopicsHash"/> was last compared with. Not in the log.</summary>
+    /// <summary>The catalogue that <see cref="TopicsHash"/> was last compared with; null once the subscribed topics have changed.</summary>
     public ITopicCatalogue? ComparedWith { get; init; }
+
+    /// <summary>The member ids of static members, by instance id.</summary>
+    public ImmutableDictionary<string, string> StaticMembers { get; private init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>The topics that members subscribe to by name.</summary>
+    public Tally<string> SubscribedNames { get; private init; } = Tally<string>.Empty;
+
+    public bool AreAllAtTarget => ReconciledEpochs.CountOf(AssignmentEpoch) == Members.Count;
 
     public virtual string StateName
     {
@@ -37,21 +48,64 @@ internal abstract record GroupImage<TImage, TMember>
         {
             if (Members.IsEmpty) return "Empty";
             if (Epoch > AssignmentEpoch) return "Assigning";
-            return Members.Values.All(IsAtTarget) ? "Stable" : "Reconciling";
+            return AreAllAtTarget ? "Stable" : "Reconciling";
         }
     }
 
-    public bool IsAtTarget(TMember member) => member.IsReconciled && member.Epoch == AssignmentEpoch;
+    /// <summary>The epochs of the members that have their targets.</summary>
+    private Tally<int> ReconciledEpochs { get; init; } = Tally<int>.Empty;
 
-    public virtual TImage With(TMember member) => (TImage)(this with { Members = Members.SetItem(member.Id, member) });
+    public bool IsAtTarget(TMember member) => member.Epoch == AssignmentEpoch && member.IsReconciled;
 
-    public virtual TImage Without(string memberId) => (TImage)(this with { Members = Members.Remove(memberId) });
+    public TMember? MemberOfInstance(string? instanceId) =>
+        instanceId is not null && StaticMembers.TryGetValue(instanceId, out string? memberId) ? Members[memberId] : null;
+
+    /// <summary>Adds or replaces a member.</summary>
+    public TImage With(TMember member) => Replace(Members.GetValueOrDefault(member.Id), member);
+
+    public TImage Without(string memberId) => Members.TryGetValue(memberId, out TMember? old) ? Replace(old, next: null) : (TImage)this;
+
+    /// <summary>Updates the members and their indexes.</summary>
+    /// <param name="old">Null for a new member.</param>
+    /// <param name="next">Null for a member that is removed.</param>
+    protected virtual TImage Replace(TMember? old, TMember? next)
+    {
+        NameList oldNames = old?.Topics ?? NameList.Empty;
+        NameList nextNames = next?.Topics ?? NameList.Empty;
+        int[] oldEpoch = old is { IsReconciled: true } ? [old.Epoch] : [];
+        int[] nextEpoch = next is { IsReconciled: true } ? [next.Epoch] : [];
+        bool haveNamesChanged = false;
+        return (TImage)(this with
+        {
+            Members = next is null ? Members.Remove(old!.Id) : Members.SetItem(next.Id, next),
+            StaticMembers = ReplaceStatic(old, next),
+            ReconciledEpochs = oldEpoch.SequenceEqual(nextEpoch) ? ReconciledEpochs : ReconciledEpochs.Replace(oldEpoch, nextEpoch),
+            SubscribedNames =
+                oldNames.Equals(nextNames) ? SubscribedNames : SubscribedNames.Replace(oldNames, nextNames, out haveNamesChanged),
+            ComparedWith = haveNamesChanged ? null : ComparedWith,
+        });
+    }
+
+    /// <summary>In a log that an older version wrote, a member's instance id may change. Its old instance id then becomes free.</summary>
+    private ImmutableDictionary<string, string> ReplaceStatic(TMember? old, TMember? next)
+    {
+        ImmutableDictionary<string, string> holders = StaticMembers;
+        if (old?.InstanceId == next?.InstanceId) return holders;
+        if (old?.InstanceId is { } freed && holders.GetValueOrDefault(freed) == old.Id) holders = holders.Remove(freed);
+        return next?.InstanceId is { } taken ? holders.SetItem(taken, next.Id) : holders;
+    }
 }
 
 /// <summary>A member of a <see cref="GroupImage{TImage, TMember}"/>.</summary>
 internal abstract record ImageMember
 {
     public required string Id { get; init; }
+
+    /// <summary>The group.instance.id of a static member, or null. Share groups have none.</summary>
+    public string? InstanceId { get; init; }
+
+    /// <summary>Subscribed names. In a streams group, the topology has them instead.</summary>
+    public NameList Topics { get; init; } = NameList.Empty;
 
     public string? RackId { get; init; }
 
@@ -80,5 +134,5 @@ internal abstract record ImageMember
     protected long IdsLength => (2L * Id.Length) + (RackId?.Length ?? 0) + ClientId.Length + ClientHost.Length;
 
     /// <summary>True if the member asks for the same topics as its earlier state did.</summary>
-    public virtual bool HasSubscriptionOf(ImageMember earlier) => true;
+    public virtual bool HasSubscriptionOf(ImageMember earlier) => Topics.Equals(earlier.Topics);
 }

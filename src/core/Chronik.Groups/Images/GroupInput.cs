@@ -45,4 +45,5 @@ internal readonly record struct GroupAnswer(IResponseMessage? Response, string? 
 /// <summary>The outcome of a batch of inputs.</summary>
 /// <param name="Image">The group's next image.</param>
 /// <param name="Answers">One for each input.</param>
-internal readonly record struct GroupDecision<TImage>(TImage Image, IReadOnlyList<GroupAnswer> Answers);
+/// <param name="Changed">The sorted ids of the members that may have come, gone or changed. All others are as before.</param>
+internal readonly record struct GroupDecision<TImage>(TImage Image, IReadOnlyList<GroupAnswer> Answers, IReadOnlyCollection<string> Changed);

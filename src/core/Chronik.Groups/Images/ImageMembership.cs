@@ -30,9 +30,10 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     protected const int RetryMs = 1_000;
 
     private const int ConfigMaxAgeMs = 1_000;
+    private const int BatchInputsMax = 1_000; // The coordinator's other groups wait while a batch is decided.
 
     private readonly HashSet<string> _unansweredMembers = []; // Members with a request in the write, or waiting for the next one.
-    private List<GroupInput> _waiting = [];
+    private readonly Queue<GroupInput> _waiting = [];
     private bool _isWriting;
     private GroupConfig? _config;
     private long _configReadAtMs;
@@ -84,7 +85,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
         return IsEmpty ? Math.Max(Image.AssignedAtMs, offset.CommittedAtMs) : offset.CommittedAtMs;
     }
 
-    public override IEnumerable<CoordinatorRecord> LiveRecords() => records.Changes(Id, GroupImage<TImage, TMember>.None, Image);
+    public override IEnumerable<CoordinatorRecord> LiveRecords() => records.All(Id, Image);
 
     public override long EstimateLiveBytes() => Bytes;
 
@@ -107,33 +108,22 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     {
         RestartSession(input.MemberId);
         if (Table.Topics is null) return; // No request gets here before the topics are known. Resume then restarts the timers.
-        if (!_isWriting)
+        if (_isWriting)
         {
-            Decide([input]);
+            if (TryAnswerDuringWrite(input)) return;
+            _waiting.Enqueue(input);
+            _unansweredMembers.Add(input.MemberId);
             return;
         }
 
-        // A write is in flight. Try the input on the committed image: if it changes nothing, it need not wait.
-        GroupDecision<TImage> tentative = NewStep().Decide([input]);
-
-        // A request must not overtake an unanswered request of the same member. That earlier request may give up partitions, which an
-        // answer from the committed image would still grant to the member.
-        bool overtakes = input.MemberId.Length > 0 && _unansweredMembers.Contains(input.MemberId);
-        bool canAnswerNow = !overtakes && Changes(Image, tentative.Image).Count == 0 && !HasUnloggedChanges(Image, tentative.Image);
-        if (canAnswerNow)
-        {
-            Answer([input], tentative.Answers, KafkaError.None);
-            return;
-        }
-
-        _waiting.Add(input);
-        _unansweredMembers.Add(input.MemberId);
+        Decide([input]);
+        if (!_isWriting) OnSettled();
     }
 
     /// <summary>Takes over an image from the log. When the log has been read, call <see cref="Resume"/>.</summary>
     public void Load(TImage image) => Image = image;
 
-    public virtual void Resume() => OnImageChanged(GroupImage<TImage, TMember>.None);
+    public virtual void Resume() => OnImageChanged(GroupImage<TImage, TMember>.None, Image.Members.Keys);
 
     protected static IEnumerable<TopicPartition> PartitionsOf(OffsetCommitRequest request) =>
         request.Topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.PartitionIndex)));
@@ -150,20 +140,19 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     protected virtual bool HasUnloggedChanges(TImage before, TImage after) => false;
 
     /// <summary>Adapts timers and <see cref="Membership.Bytes"/> to <see cref="Image"/>, which has just changed.</summary>
-    protected virtual void OnImageChanged(TImage before)
+    protected virtual void OnImageChanged(TImage before, IEnumerable<string> changedMembers)
     {
         long bytes = 0;
-        foreach (TMember member in before.Members.Values)
+        foreach (string memberId in changedMembers)
         {
-            if (Image.Members.ContainsKey(member.Id)) continue;
-            bytes -= member.Bytes;
-            CancelTimers(member.Id);
-        }
+            TMember? known = before.Members.GetValueOrDefault(memberId);
+            if (!Image.Members.TryGetValue(memberId, out TMember? member))
+            {
+                bytes -= known?.Bytes ?? 0;
+                CancelTimers(memberId);
+                continue;
+            }
 
-        foreach (TMember member in Image.Members.Values)
-        {
-            TMember? known = before.Members.GetValueOrDefault(member.Id);
-            if (ReferenceEquals(known, member)) continue;
             bytes += member.Bytes - (known?.Bytes ?? 0);
             if (known is null) RestartSession(member.Id);
             GroupTimerKey revocation = GroupTimerKey.RevocationOf(this, member.Id);
@@ -189,20 +178,32 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     }
 
     /// <summary>The records to write. After a change of the group's type, they hold the whole image instead of a difference.</summary>
-    private List<CoordinatorRecord> Changes(TImage before, TImage after) => PendingTombstones.Count == 0
-        ? records.Changes(Id, before, after)
-        : [.. records.Removals(Id, before, after), .. records.Changes(Id, GroupImage<TImage, TMember>.None, after)];
+    private List<CoordinatorRecord> Changes(GroupDecision<TImage> decision) => PendingTombstones.Count == 0
+        ? records.Changes(Id, Image, decision.Image, decision.Changed)
+        : [.. records.Removals(Id, Image, decision.Image, decision.Changed), .. records.All(Id, decision.Image)];
 
-    /// <summary>Computes the next image, writes it, and answers the inputs. Then continues with the inputs that have waited.</summary>
+    /// <summary>Tries an input on the committed image. If it changes nothing, it need not wait for the write.</summary>
+    private bool TryAnswerDuringWrite(GroupInput input)
+    {
+        // A request must not overtake an unanswered request of the same member. That earlier request may give up partitions, which an
+        // answer from the committed image would still grant to the member.
+        if (input.MemberId.Length > 0 && _unansweredMembers.Contains(input.MemberId)) return false;
+        if (PendingTombstones.Count > 0) return false; // The log does not have the image yet.
+        if (NewStep().TryDecideWithoutRebalance(input) is not { } decision) return false;
+        if (HasUnloggedChanges(Image, decision.Image) || Changes(decision).Count > 0) return false;
+        Answer([input], decision.Answers, KafkaError.None);
+        return true;
+    }
+
+    /// <summary>Computes the next image, writes it, and answers the inputs. After a write, continues with those that have waited.</summary>
     private void Decide(IReadOnlyList<GroupInput> inputs)
     {
         GroupDecision<TImage> decision = NewStep().Decide(inputs);
-        List<CoordinatorRecord> changes = Changes(Image, decision.Image);
+        List<CoordinatorRecord> changes = Changes(decision);
         if (changes.Count == 0)
         {
             Image = decision.Image;
             Answer(inputs, decision.Answers, KafkaError.None);
-            OnSettled();
             return;
         }
 
@@ -217,23 +218,35 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
         Table.Append(Group, [.. PendingTombstones, .. changes], error =>
         {
             _isWriting = false;
-            _unansweredMembers.Clear();
             if (error == KafkaError.None)
             {
                 PendingTombstones = [];
                 TImage before = Image;
                 Image = decision.Image;
-                OnImageChanged(before);
-                foreach (RebalanceEvent change in ImageChanges.Between<TImage, TMember>(before, Image, inputs))
+                OnImageChanged(before, decision.Changed);
+                foreach (RebalanceEvent change in ImageChanges.Between<TImage, TMember>(before, decision, inputs))
                     Table.Histories.Add(Id, change);
             }
 
             Answer(inputs, decision.Answers, error);
-            List<GroupInput> next = _waiting.FindAll(input => !IsRestartedTimer(input));
-            _waiting = [];
-            if (next.Count > 0) Decide(next);
-            else OnSettled();
+            DecideWaiting();
         });
+    }
+
+    private void DecideWaiting()
+    {
+        _unansweredMembers.Clear();
+        while (!_isWriting && _waiting.Count > 0)
+        {
+            List<GroupInput> batch = [];
+            while (batch.Count < BatchInputsMax && _waiting.TryDequeue(out GroupInput input))
+                if (!IsRestartedTimer(input))
+                    batch.Add(input);
+            if (batch.Count > 0) Decide(batch);
+        }
+
+        _unansweredMembers.UnionWith(_waiting.Select(input => input.MemberId));
+        if (!_isWriting) OnSettled();
     }
 
     /// <summary>A timer that was set again has not expired: its member sent a request while the timer waited for the write.</summary>

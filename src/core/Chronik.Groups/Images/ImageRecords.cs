@@ -22,15 +22,20 @@ internal abstract class ImageRecords<TImage, TMember>(RecordTypes types)
     public bool HasRecordType(short type) =>
         type == types.Group || type == types.Assignment || type == types.Other || types.OfMember.Contains(type);
 
-    /// <summary>The records that lead from one image to another.</summary>
-    public List<CoordinatorRecord> Changes(string groupId, TImage before, TImage after)
+    /// <summary>The records of a whole group.</summary>
+    public List<CoordinatorRecord> All(string groupId, TImage group) =>
+        Changes(groupId, GroupImage<TImage, TMember>.None, group, group.Members.Keys);
+
+    /// <summary>The records that lead from one image to another. Only <paramref name="changedMembers"/> may differ in them.</summary>
+    public List<CoordinatorRecord> Changes(string groupId, TImage before, TImage after, IEnumerable<string> changedMembers)
     {
         if (ReferenceEquals(before, after)) return [];
-        List<CoordinatorRecord> records = Removals(groupId, before, after);
+        List<CoordinatorRecord> records = Removals(groupId, before, after, changedMembers);
         if (before.Epoch != after.Epoch || before.TopicsHash != after.TopicsHash) records.Add(Write(new(types.Group, groupId), after));
         records.AddRange(OtherChanges(new GroupRecordKey(types.Other, groupId), before, after));
-        foreach (TMember member in after.Members.Values)
+        foreach (string memberId in changedMembers)
         {
+            if (!after.Members.TryGetValue(memberId, out TMember? member)) continue;
             TMember? known = before.Members.GetValueOrDefault(member.Id);
             if (ReferenceEquals(known, member)) continue;
             foreach (short type in types.OfMember)
@@ -43,12 +48,12 @@ internal abstract class ImageRecords<TImage, TMember>(RecordTypes types)
     }
 
     /// <summary>Deletes the records of members that are gone.</summary>
-    public List<CoordinatorRecord> Removals(string groupId, TImage before, TImage after)
+    public List<CoordinatorRecord> Removals(string groupId, TImage before, TImage after, IEnumerable<string> changedMembers)
     {
         List<CoordinatorRecord> tombstones = [];
-        foreach (string memberId in before.Members.Keys)
+        foreach (string memberId in changedMembers)
         {
-            if (after.Members.ContainsKey(memberId)) continue;
+            if (after.Members.ContainsKey(memberId) || !before.Members.ContainsKey(memberId)) continue;
             foreach (short type in Enumerable.Reverse(types.OfMember))
                 tombstones.Add(new GroupRecordKey(type, groupId, memberId).Tombstone());
         }
@@ -59,7 +64,7 @@ internal abstract class ImageRecords<TImage, TMember>(RecordTypes types)
     /// <summary>Deletes all records of a group.</summary>
     public List<CoordinatorRecord> Tombstones(string groupId, TImage group) =>
     [
-        .. Removals(groupId, group, GroupImage<TImage, TMember>.None),
+        .. Removals(groupId, group, GroupImage<TImage, TMember>.None, group.Members.Keys),
         .. OtherItems(group).Select(item => new GroupRecordKey(types.Other, groupId, item).Tombstone()),
         new GroupRecordKey(types.Assignment, groupId).Tombstone(),
         new GroupRecordKey(types.Group, groupId).Tombstone(),

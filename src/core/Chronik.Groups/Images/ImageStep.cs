@@ -4,7 +4,7 @@ namespace Chronik.Groups;
 
 /// <summary>
 /// Computes a group's next image and its responses from a batch of inputs. It first applies the inputs, then computes a new target
-/// assignment if one is due, and last answers each member. Pure: it only reads the table.
+/// assignment if one is due, and last answers each member. It changes no group.
 /// </summary>
 internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable table, GroupTimings timings)
     where TImage : GroupImage<TImage, TMember>, new()
@@ -16,11 +16,12 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     /// </summary>
     private const int ShortIntervalMs = 500;
 
+    private readonly SortedSet<string> _changedMembers = new(StringComparer.Ordinal);
     private Dictionary<NameList, CataloguedTopic[]>? _existingTopics;
 
     protected TImage Before { get; } = before;
 
-    /// <summary>The next image.</summary>
+    /// <summary>The next image. Change its members only with <see cref="PutMember"/> and <see cref="DropMember"/>.</summary>
     protected TImage Image { get; set; } = before;
 
     protected ITopicCatalogue Topics => table.Topics!;
@@ -40,27 +41,39 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     /// <summary>The assignment's age. An absolute value, because the previous coordinator's clock may have been ahead.</summary>
     private long SinceAssignmentMs => Math.Abs(Now - Image.AssignedAtMs);
 
+    /// <summary>All changes within <see cref="GroupTimings.AssignmentIntervalMs"/> share one assignment.</summary>
+    private bool IsAssignmentDue => Image.Epoch != Image.AssignmentEpoch && (IsIdle || SinceAssignmentMs >= timings.AssignmentIntervalMs);
+
     public GroupDecision<TImage> Decide(IReadOnlyList<GroupInput> inputs)
     {
-        // The answer of an admitted request stays null until the assignment is known. Other inputs than requests get an empty answer.
-        GroupAnswer?[] answers = new GroupAnswer?[inputs.Count];
-        for (int i = 0; i < inputs.Count; i++) answers[i] = inputs[i].Call is null ? new GroupAnswer(Response: null) : Admit(inputs[i]);
-        foreach (GroupInput input in inputs)
-            if (input.Call is null)
-                ApplyEvent(input);
-
+        GroupAnswer?[] answers = Apply(inputs);
         UpdateGroupEpoch();
-        bool isAssignmentStale = Image.Epoch != Image.AssignmentEpoch;
-        if (isAssignmentStale && (IsIdle || SinceAssignmentMs >= timings.AssignmentIntervalMs))
+        if (IsAssignmentDue)
         {
-            Assign();
+            bool targetsStayEmpty = Before.Epoch == Before.AssignmentEpoch && !HasWork(Before) && !HasWork(Image);
+            if (!targetsStayEmpty)
+            {
+                table.AssignmentCount++;
+                Assign();
+            }
+
             Image = Image with { AssignmentEpoch = Image.Epoch, AssignedAtMs = Now };
         }
 
-        Reconcile(inputs.Where((_, i) => answers[i] is null));
-        GroupAnswer[] all = [.. inputs.Select((input, i) => answers[i] ?? Answer(input))];
-        return new GroupDecision<TImage>(Image, all);
+        return AnswerAll(inputs, answers);
     }
+
+    /// <summary>Like <see cref="Decide"/>, but returns null instead of starting a rebalance or computing an assignment.</summary>
+    public GroupDecision<TImage>? TryDecideWithoutRebalance(GroupInput input)
+    {
+        GroupAnswer?[] answers = Apply([input]);
+        if (MustRebalance) return null;
+        UpdateGroupEpoch();
+        return IsAssignmentDue ? null : AnswerAll([input], answers);
+    }
+
+    /// <summary>False if an assignment would give no member anything.</summary>
+    protected virtual bool HasWork(TImage image) => true;
 
     /// <summary>Applies a member's heartbeat. Returns an answer on errors, and when the member leaves.</summary>
     protected abstract GroupAnswer? Admit(GroupInput input);
@@ -114,7 +127,16 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
 
     protected void PutMember(TMember member)
     {
-        if (member != Image.Members.GetValueOrDefault(member.Id)) Image = Image.With(member);
+        if (member == Image.Members.GetValueOrDefault(member.Id)) return;
+        Image = Image.With(member);
+        _changedMembers.Add(member.Id);
+    }
+
+    /// <summary>Removes a member without a rebalance, because a successor takes its place.</summary>
+    protected void DropMember(string memberId)
+    {
+        Image = Image.Without(memberId);
+        _changedMembers.Add(memberId);
     }
 
     /// <summary>
@@ -130,7 +152,7 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
 
     protected void Remove(string memberId)
     {
-        Image = Image.Without(memberId);
+        DropMember(memberId);
         MustRebalance |= Limits.PlantedFault != GroupFault.KeepTargets; // Always true, unless a test plants this bug.
     }
 
@@ -160,4 +182,22 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     protected GroupAnswer? RefuseIfFull(GroupInput input) => Image.Members.Count < Limits.GroupSizeMax
         ? null
         : Refuse(input, KafkaError.GroupMaxSizeReached, $"The group has group.max.size = {Limits.GroupSizeMax} members.");
+
+    /// <summary>The answer of an admitted request stays null until the assignment is known. Other inputs get an empty answer.</summary>
+    private GroupAnswer?[] Apply(IReadOnlyList<GroupInput> inputs)
+    {
+        GroupAnswer?[] answers = new GroupAnswer?[inputs.Count];
+        for (int i = 0; i < inputs.Count; i++) answers[i] = inputs[i].Call is null ? new GroupAnswer(Response: null) : Admit(inputs[i]);
+        foreach (GroupInput input in inputs)
+            if (input.Call is null)
+                ApplyEvent(input);
+        return answers;
+    }
+
+    private GroupDecision<TImage> AnswerAll(IReadOnlyList<GroupInput> inputs, GroupAnswer?[] answers)
+    {
+        Reconcile(inputs.Where((_, i) => answers[i] is null));
+        GroupAnswer[] all = [.. inputs.Select((input, i) => answers[i] ?? Answer(input))];
+        return new GroupDecision<TImage>(Image, all, _changedMembers);
+    }
 }

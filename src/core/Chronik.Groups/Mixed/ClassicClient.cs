@@ -11,8 +11,6 @@ internal sealed record ClassicClient(int SessionTimeoutMs, List<MemberProtocol> 
     /// <summary>Approximate memory.</summary>
     public long Bytes => GroupMember.BytesOf(id: "", instanceId: null, clientId: "", clientHost: "", Protocols);
 
-    public bool Supports(string protocol) => Protocols.Exists(supported => supported.Name == protocol);
-
     public bool Equals(ClassicClient? other) =>
         other is not null && SessionTimeoutMs == other.SessionTimeoutMs && MemberProtocol.AreSame(Protocols, other.Protocols);
 

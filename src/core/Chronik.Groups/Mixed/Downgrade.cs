@@ -8,19 +8,18 @@ internal static class Downgrade
 {
     public static bool IsDue(ConsumerGroup group) =>
         !group.Members.IsEmpty && group.Epoch == group.AssignmentEpoch
-        && group.Members.Values.All(member => member.Classic is not null && group.IsAtTarget(member));
+        && group.Classic.Members.Count == group.Members.Count && group.AreAllAtTarget;
 
     public static void Run(ConsumerMembership consumers, GroupTable table)
     {
         ConsumerGroup image = consumers.Image;
-        ClassicSubgroup subgroup = new(image);
         ClassicMembership classic = consumers.Group.ChangeMembership(new ClassicMembership(consumers.Group, table)
         {
             Generation = image.Epoch,
             ProtocolType = ConsumerSubscription.ProtocolType,
-            ProtocolName = subgroup.Protocol,
+            ProtocolName = ClassicSubgroup.ProtocolOf(image),
         });
-        foreach (ConsumerMember member in subgroup.Members)
+        foreach (ConsumerMember member in image.Members.Values)
         {
             GroupMember classicMember = new(member.Id, member.InstanceId, member.ClientId, member.ClientHost)
             {
@@ -33,7 +32,7 @@ internal static class Downgrade
             classic.RestartSession(classicMember);
         }
 
-        classic.LeaderId = subgroup.Leader.Id;
+        classic.LeaderId = image.Classic.LeaderId;
         classic.Restore(GroupState.Stable, table.Now);
         classic.LearnSubscriptions();
 

@@ -18,6 +18,9 @@ internal sealed record ShareGroup : GroupImage<ShareGroup, ShareGroupMember>
     /// <summary>Partitions whose leaders know the group. Only these are assigned.</summary>
     public PartitionSet Initialized { get; init; } = PartitionSet.Empty;
 
+    /// <summary>True if the partitions were adapted to the topics after the last change of either. Not in the log.</summary>
+    public bool ArePartitionsCurrent { get; init; }
+
     /// <summary>All partitions whose leaders may have state of the group.</summary>
     public PartitionSet Known => Initialized.Union(Initializing);
 
@@ -30,13 +33,8 @@ internal sealed record ShareGroupMember : ImageMember
     private const int Overhead = 512;
     private const long BytesPerPartition = 24;
 
-    /// <summary>Subscribed names, sorted and without repetitions.</summary>
-    public NameList Topics { get; init; } = NameList.Empty;
-
     /// <summary>The member's assignment.</summary>
     public PartitionSet Target { get; init; } = PartitionSet.Empty;
 
     public override long Bytes => Overhead + Topics.Bytes + (BytesPerPartition * Target.Count) + (sizeof(char) * IdsLength);
-
-    public override bool HasSubscriptionOf(ImageMember earlier) => earlier is ShareGroupMember known && Topics.Equals(known.Topics);
 }

@@ -41,7 +41,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     public override bool Expires =>
         !_hasAdminRequest && Table.Topics is { } topics && !Image.Known.Any(partition => topics.FindTopic(partition.Id.Topic) is not null);
 
-    public override bool IsSubscribedTo(string topic) => Image.Members.Values.Any(member => member.Topics.Contains(topic));
+    public override bool IsSubscribedTo(string topic) => Image.SubscribedNames.Contains(topic);
 
     public override KafkaError AdmitCommit(OffsetCommitRequest request, short version) => KafkaError.GroupIdNotFound;
 
@@ -185,9 +185,9 @@ internal sealed class ShareMembership(Group group, GroupTable table)
 
     protected override ShareStep NewStep() => new(Image, Table, Config.Share);
 
-    protected override void OnImageChanged(ShareGroup before)
+    protected override void OnImageChanged(ShareGroup before, IEnumerable<string> changedMembers)
     {
-        base.OnImageChanged(before);
+        base.OnImageChanged(before, changedMembers);
         _wasInitialized |= before.Initialized.Count > 0;
         if (!Image.Initializing.IsSubsetOf(before.Initializing)) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now);
     }

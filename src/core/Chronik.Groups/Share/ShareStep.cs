@@ -16,6 +16,8 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
     /// <summary>True when no member has partitions yet, so that the next assignment need not wait.</summary>
     protected override bool IsIdle => base.IsIdle || Before.Initialized.Count == 0;
 
+    protected override bool HasWork(ShareGroup image) => image.Initialized.Count > 0;
+
     protected override GroupAnswer? Admit(GroupInput input)
     {
         ShareGroupHeartbeatRequest heartbeat = (ShareGroupHeartbeatRequest)input.Request!;
@@ -57,7 +59,7 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
     /// <summary>Until the next assignment is due, a new member reads the partitions of another member with the same topics.</summary>
     private PartitionSet FirstTarget(NameList topics)
     {
-        if ((Image.Members.Count + 1L) * Image.Initialized.Count > SimpleAssignor.PairsMax) return PartitionSet.Empty;
+        if ((Image.Members.Count + 1L) * Image.Initialized.Count is 0 or > SimpleAssignor.PairsMax) return PartitionSet.Empty;
         PartitionSet target = Image.Members.Values.FirstOrDefault(other => other.Topics.Equals(topics))?.Target ?? PartitionSet.Empty;
 
         // The other member may have changed its topics since the last assignment.
@@ -77,19 +79,24 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
         {
             Initialized = Image.Initialized.Union(change.Initialized).Except(change.Ended),
             Initializing = Image.Initializing.Except(change.Initialized).Except(change.Ended),
+            ArePartitionsCurrent = false,
         };
         MustRebalance |= !Image.Members.IsEmpty;
     }
 
     protected override void UpdateGroupEpoch()
     {
-        if (!MustRebalance && ReferenceEquals(Image.ComparedWith, Topics)) return;
-        Image = Image with { ComparedWith = Topics };
-        NameList names = NameList.From(Image.Members.Values.SelectMany(member => member.Topics));
-        CataloguedTopic[] subscribed = ExistingTopics(names);
-        bool hasNewEpoch = RaiseEpochIfChanged(TopicsHash.Of(subscribed) ^ AssignorVersion);
-        if (hasNewEpoch) UpdatePartitions(subscribed);
+        long hash = Image.TopicsHash;
+        if (!ReferenceEquals(Image.ComparedWith, Topics))
+        {
+            Image = Image with { ComparedWith = Topics, ArePartitionsCurrent = false };
+            hash = TopicsHash.Of(SubscribedTopics()) ^ AssignorVersion;
+        }
+
+        if (RaiseEpochIfChanged(hash) && !Image.ArePartitionsCurrent) UpdatePartitions(SubscribedTopics());
     }
+
+    private CataloguedTopic[] SubscribedTopics() => ExistingTopics(NameList.From(Image.SubscribedNames.Keys));
 
     /// <summary>Drops the partitions of deleted topics, and marks the subscribed partitions that need state as initializing.</summary>
     private void UpdatePartitions(CataloguedTopic[] subscribed)
@@ -97,8 +104,7 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
         PartitionSet known = PartitionSet.From(Image.Known.Where(partition => Topics.FindTopic(partition.Id.Topic) is not null));
         PartitionSet initializing = PartitionsToInitialize(subscribed, known);
         PartitionSet initialized = Image.Initialized.Intersect(known).Except(initializing);
-        bool isUnchanged = initializing.Equals(Image.Initializing) && initialized.Equals(Image.Initialized);
-        if (!isUnchanged) Image = Image with { Initializing = initializing, Initialized = initialized };
+        Image = Image with { Initializing = initializing, Initialized = initialized, ArePartitionsCurrent = true };
     }
 
     /// <param name="subscribed">The topics of all members.</param>

@@ -20,7 +20,7 @@ internal sealed class StickyTaskAssignor
     private readonly ImmutableSortedSet<StreamsTask>.Builder[] _active;
     private readonly ImmutableSortedSet<StreamsTask>.Builder[] _standby;
     private readonly StreamsProcess[] _processOf; // By worker.
-    private readonly StreamsProcess[] _processes;
+    private readonly SortedSet<StreamsProcess> _leastLoadedFirst;
     private readonly Dictionary<StreamsTask, int> _lastOwner = [];
     private readonly Dictionary<StreamsTask, List<int>> _lastStandbys = [];
 
@@ -35,7 +35,7 @@ internal sealed class StickyTaskAssignor
         {
             if (!processes.TryGetValue(workers[i].ProcessId, out StreamsProcess? process))
             {
-                process = new StreamsProcess();
+                process = new StreamsProcess(processes.Count);
                 processes.Add(workers[i].ProcessId, process);
             }
 
@@ -54,7 +54,7 @@ internal sealed class StickyTaskAssignor
             }
         }
 
-        _processes = [.. processes.Values];
+        _leastLoadedFirst = [.. processes.Values];
     }
 
     /// <param name="standbys">How many further processes keep the state of each task.</param>
@@ -86,7 +86,7 @@ internal sealed class StickyTaskAssignor
         {
             List<int> standbys = _lastStandbys.GetValueOrDefault(task, []);
             int? chosen = LeastLoadedWorker(standbys.Where(worker => _active[worker].Count < quota));
-            chosen ??= LeastLoadedWorker(LeastLoadedProcess(_processes)!.Workers);
+            chosen ??= LeastLoadedWorker(_leastLoadedFirst.Min!.Workers);
             Give(_active, chosen!.Value, task);
         }
     }
@@ -102,7 +102,7 @@ internal sealed class StickyTaskAssignor
             if (_lastOwner.TryGetValue(task, out int owner)) previousHolders.Insert(0, owner);
             int index = previousHolders.FindIndex(worker => !_processOf[worker].Tasks.Contains(task) && CountOf(worker) < quota);
             if (index >= 0) Give(_standby, previousHolders[index], task);
-            else if (LeastLoadedProcess(_processes.Where(process => !process.Tasks.Contains(task))) is { } process)
+            else if (_leastLoadedFirst.FirstOrDefault(process => !process.Tasks.Contains(task)) is { } process)
                 Give(_standby, LeastLoadedWorker(process.Workers)!.Value, task);
         }
     }
@@ -114,7 +114,9 @@ internal sealed class StickyTaskAssignor
     private void Give(ImmutableSortedSet<StreamsTask>.Builder[] role, int worker, StreamsTask task)
     {
         role[worker].Add(task);
+        _leastLoadedFirst.Remove(_processOf[worker]);
         _processOf[worker].Tasks.Add(task);
+        _leastLoadedFirst.Add(_processOf[worker]);
     }
 
     private int? LeastLoadedWorker(IEnumerable<int> workers)
@@ -125,20 +127,16 @@ internal sealed class StickyTaskAssignor
         return least;
     }
 
-    /// <summary>The process with the fewest tasks per worker. The fractions are cross-multiplied to avoid rounding.</summary>
-    private static StreamsProcess? LeastLoadedProcess(IEnumerable<StreamsProcess> processes)
+    private sealed class StreamsProcess(int number) : IComparable<StreamsProcess>
     {
-        StreamsProcess? least = null;
-        foreach (StreamsProcess process in processes)
-            if (least is null || (long)process.Tasks.Count * least.Workers.Count < (long)least.Tasks.Count * process.Workers.Count)
-                least = process;
-        return least;
-    }
+        public int Number => number;
 
-    private sealed class StreamsProcess
-    {
         public List<int> Workers { get; } = [];
 
         public HashSet<StreamsTask> Tasks { get; } = [];
+
+        /// <summary>Fewer tasks per worker first. The fractions are cross-multiplied to avoid rounding.</summary>
+        public int CompareTo(StreamsProcess? other) =>
+            ((long)Tasks.Count * other!.Workers.Count, Number).CompareTo(((long)other.Tasks.Count * Workers.Count, other.Number));
     }
 }

@@ -15,14 +15,15 @@ internal sealed record StreamsGroup : GroupImage<StreamsGroup, StreamsMember>
     /// <summary>Until then, the first assignment waits for more members. Not in the log.</summary>
     public long DelayedUntilMs { get; init; }
 
-    /// <summary>A checksum of the members' endpoints and their tasks; 0 until it is computed. Not in the log.</summary>
-    public int EndpointsEpoch { get; init; }
+    public TaskOwners Owners { get; private init; } = TaskOwners.None;
+
+    public StreamsEndpoints Endpoints { get; private init; }
 
     /// <summary>The member that asked to shut the application down; null for none. Not in the log.</summary>
     public string? ShutdownRequester { get; init; }
 
     /// <summary>True if no member runs.</summary>
-    public bool IsStopped => Members.Values.All(member => member.IsAway);
+    public bool IsStopped => AwayCount == Members.Count;
 
     public override string StateName
     {
@@ -35,8 +36,14 @@ internal sealed record StreamsGroup : GroupImage<StreamsGroup, StreamsMember>
         }
     }
 
-    public StreamsMember? MemberOfInstance(string? instanceId) =>
-        instanceId is null ? null : Members.Values.FirstOrDefault(member => member.InstanceId == instanceId);
+    private int AwayCount { get; init; }
+
+    protected override StreamsGroup Replace(StreamsMember? old, StreamsMember? next) => base.Replace(old, next) with
+    {
+        Owners = Owners.Replace(old, next),
+        Endpoints = Endpoints.Replace(old, next),
+        AwayCount = AwayCount - (old is { IsAway: true } ? 1 : 0) + (next is { IsAway: true } ? 1 : 0),
+    };
 }
 
 /// <summary>A member of a <see cref="StreamsGroup"/>: one thread of a process.</summary>
@@ -46,10 +53,8 @@ internal sealed record StreamsMember : ImageMember
 
     private const int Overhead = 1_024;
     private const int TaskBytes = 80;
+    private const int OwnedTaskBytes = 136; // In the indexes of the group.
     private const int TagOverheadChars = 50;
-
-    /// <summary>Null unless the member is static.</summary>
-    public string? InstanceId { get; init; }
 
     /// <summary>True for a static member that has left. Its tasks wait for a successor until its session ends.</summary>
     public bool IsAway => Epoch == StaticLeaveEpoch;
@@ -81,5 +86,5 @@ internal sealed record StreamsMember : ImageMember
 
     public override long Bytes => Overhead + (sizeof(char) * (IdsLength + ProcessId.Length + (InstanceId?.Length ?? 0)))
         + (sizeof(char) * (long)((Endpoint?.Host.Length ?? 0) + Tags.Sum(tag => TagOverheadChars + tag.Key.Length + tag.Value.Length)))
-        + (TaskBytes * (long)(Assigned.Count + Revoked.Count + Target.Count));
+        + (TaskBytes * (long)(Assigned.Count + Revoked.Count + Target.Count)) + (OwnedTaskBytes * (long)(Assigned.Count + Revoked.Count));
 }

@@ -36,9 +36,9 @@ internal sealed class StreamsMembership(Group group, GroupTable table)
     protected override bool HasUnloggedChanges(StreamsGroup before, StreamsGroup after) =>
         before.ShutdownRequester != after.ShutdownRequester || !ReferenceEquals(before.Members, after.Members);
 
-    protected override void OnImageChanged(StreamsGroup before)
+    protected override void OnImageChanged(StreamsGroup before, IEnumerable<string> changedMembers)
     {
-        base.OnImageChanged(before);
+        base.OnImageChanged(before, changedMembers);
         if (!ReferenceEquals(before.Topology, Image.Topology)) ChargeMemory(BytesOf(Image.Topology) - BytesOf(before.Topology));
     }
 

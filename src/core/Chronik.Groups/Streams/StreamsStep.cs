@@ -14,10 +14,14 @@ namespace Chronik.Groups;
 internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupConfig config)
     : ImageStep<StreamsGroup, StreamsMember>(before, table, config.Streams)
 {
+    private List<StreamsGroupHeartbeatResponse.EndpointToPartitions>? _endpoints; // The answers of a batch share this list.
+
     /// <summary>True when no member has tasks yet, so that the next assignment need not wait.</summary>
     protected override bool IsIdle => base.IsIdle || Image.AssignmentEpoch == 0 || Before.TopicsHash == 0;
 
     private bool IsDelayed => Now < Image.DelayedUntilMs;
+
+    protected override bool HasWork(StreamsGroup image) => image.TopicsHash != 0;
 
     /// <summary>
     /// Applies a heartbeat to the image. Returns an answer for a refusal or a leave; null if <c>Answer</c> responds later.
@@ -75,7 +79,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
     /// </summary>
     private StreamsMember ReplaceStaticMember(StreamsMember away, StreamsGroupHeartbeatRequest join)
     {
-        Image = Image.Without(away.Id);
+        DropMember(away.Id);
         TaskSets kept = join.ProcessId == away.ProcessId ? away.Assigned : TaskSets.None;
         return away with { Id = join.MemberId, Epoch = 0, PreviousEpoch = 0, Endpoint = null, Assigned = kept };
     }
@@ -170,19 +174,14 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
     /// <summary>Each answer names the endpoints of all members, so their tasks must be known first.</summary>
     protected override void Reconcile(IEnumerable<GroupInput> admitted)
     {
-        TaskReconciliation? reconciliation = null;
         foreach (GroupInput input in admitted)
         {
             if (!Image.Members.TryGetValue(input.MemberId, out StreamsMember? member) || Image.IsAtTarget(member)) continue;
             if (member.IsAway) continue;
-            reconciliation ??= new TaskReconciliation(Image.Members.Values, Limits.PlantedFault);
             StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
-            StreamsMember next = reconciliation.Advance(member, Image.AssignmentEpoch, TaskMessages.OwnedBy(heartbeat));
+            StreamsMember next = TaskReconciliation.Advance(Image, member, TaskMessages.OwnedBy(heartbeat), Limits.PlantedFault);
             AdvanceMember(member, next, heartbeat.MemberEpoch);
         }
-
-        if (Image.EndpointsEpoch == 0 || !ReferenceEquals(Image.Members, Before.Members))
-            Image = Image with { EndpointsEpoch = StreamsEndpoints.EpochOf(Image) };
     }
 
     /// <summary>
@@ -212,9 +211,10 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
             ActiveTasks = includesTasks ? TaskMessages.ToTaskIds(member.Assigned.Active) : null,
             StandbyTasks = includesTasks ? TaskMessages.ToTaskIds(member.Assigned.Standby) : null,
             WarmupTasks = includesTasks ? [] : null,
-            EndpointInformationEpoch = Image.EndpointsEpoch,
-            PartitionsByUserEndpoint =
-                Image.EndpointsEpoch == heartbeat.EndpointInformationEpoch ? null : StreamsEndpoints.PartitionsByEndpoint(Image, Topics),
+            EndpointInformationEpoch = Image.Endpoints.Epoch,
+            PartitionsByUserEndpoint = Image.Endpoints.Epoch == heartbeat.EndpointInformationEpoch
+                ? null
+                : _endpoints ??= StreamsEndpoints.PartitionsByEndpoint(Image, Topics),
         });
     }
 
