@@ -43,4 +43,7 @@ internal enum GroupFault
 
     /// <summary>A member gets its tasks only in the response to the heartbeat that changes them.</summary>
     NameTasksOnce,
+
+    /// <summary>Once leaders have refused a new share group for lack of memory, the coordinator refuses its members for ever.</summary>
+    KeepRefusal,
 }

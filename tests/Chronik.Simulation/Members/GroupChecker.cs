@@ -27,6 +27,9 @@ internal sealed class GroupChecker(GroupClients clients)
     /// <summary>How often members got partitions or tasks, by group.</summary>
     public Dictionary<string, int> Moves { get; } = [];
 
+    /// <summary>How often a shortage of memory has excused the refusal of a repeated heartbeat.</summary>
+    public int RefusedRepetitions { get; private set; }
+
     public static OffsetFetchRequest FetchAll() => new() { Groups = [new() { GroupId = SimConsumer.Group, Topics = null }] };
 
     public static OffsetCommitRequest CommitOf(string memberId, int epoch, int partition) => new()
@@ -237,7 +240,8 @@ internal sealed class GroupChecker(GroupClients clients)
 
         // While the first heartbeat waited for its commit, the leaders may have refused the new share group for lack of memory.
         bool isRefusedAsNew = again is ShareGroupHeartbeatResponse { ErrorCode: (short)KafkaError.GroupMaxSizeReached }
-            && clients.HasLackedMemory && _groups[groupId].Members.Values.All(member => member.Has.Length == 0);
+            && host.IsRefusedForMemory && _groups[groupId].Members.Values.All(member => member.Has.Length == 0);
+        if (isRefusedAsNew) RefusedRepetitions++;
         if (host.Writes != writes || again is null || (Accepted(again)?.Epoch != epoch && !isRefusedAsNew))
             throw new SimulationFailure($"a repeated heartbeat changes group {groupId}, or is refused: {_groups[groupId]}");
     }

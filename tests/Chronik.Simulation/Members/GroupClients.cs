@@ -69,8 +69,6 @@ internal sealed class GroupClients : IWorkload
     /// <summary>True once members make no more mistakes, and no message is lost.</summary>
     public bool IsCalm { get; private set; }
 
-    public bool HasLackedMemory => _sim.Used.Contains(World.Feature.ClientMemory);
-
     public bool WantsCommits => !IsCalm || _lastCommitted < _wantedOffset;
 
     public IEnumerable<SimMember> Running => _members.Where(member => !member.HasEnded);

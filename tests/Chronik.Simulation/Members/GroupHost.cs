@@ -39,6 +39,12 @@ internal sealed class GroupHost : CoordinatorHost
 
     public bool HasFailedWrites { get; private set; }
 
+    /// <summary>
+    /// True if the leaders' last answer to this coordinator has refused the new share group, on a node that lacked memory. Only then may
+    /// the coordinator refuse the group's members.
+    /// </summary>
+    public bool IsRefusedForMemory { get; private set; }
+
     /// <summary>A node passes requests on only while its lease holds.</summary>
     public bool Serves => !HasEnded && Replica.Replica.Lease.IsValid;
 
@@ -142,6 +148,10 @@ internal sealed class GroupHost : CoordinatorHost
             Later(Math.Clamp(wake - NowMs, 1, 1_000) * 1_000, () => Wake(wake));
         }
 
+        bool refusesMember = effects.Replies.Exists(
+            reply => reply.Response is ShareGroupHeartbeatResponse { ErrorCode: (short)KafkaError.GroupMaxSizeReached });
+        if (refusesMember && !IsRefusedForMemory)
+            throw new SimulationFailure("a member of the share group is refused, although no leader's last answer names a lack of memory");
         Answer([.. effects.Replies]);
     }
 
@@ -157,21 +167,36 @@ internal sealed class GroupHost : CoordinatorHost
     {
         ShareAnswer[] answers = [.. request.Partitions.Select(_ => new ShareAnswer(KafkaError.LeaderNotAvailable))];
         int open = answers.Length;
+        bool isReported = false;
         Later(ShareRequestTimeout, Report);
         foreach ((int i, SharePlace place) in request.Partitions.Index())
         {
             if (Sim.Leader(Sim.IndexOf(place.Partition)) is not { } leader) continue;
+            bool lacksMemory = false;
             CoordinatorOrder input = new(request.GroupId, request.Kind, Epoch, KafkaOffset.Zero, error =>
             {
+                if (error == KafkaError.PolicyViolation && !(request.IsNewGroup && lacksMemory))
+                    throw new SimulationFailure($"node {leader.Node.Id} refuses the share group, which is known or has memory");
                 answers[i] = new ShareAnswer(error);
                 if (--open == 0) Later(_clients.Delay(), Report);
             })
             {
                 IsNewGroup = request.IsNewGroup,
             };
-            Sim.After(_clients.Delay(), () => leader.Node.Do(() => leader.Input(() => leader.Replica.HandleShareInput(input))));
+            Sim.After(_clients.Delay(), () => leader.Node.Do(() => leader.Input(() =>
+            {
+                MemoryAccount memory = leader.Node.Context!.ShareMemory;
+                lacksMemory = memory.Used >= memory.Percent(MemoryAccount.NewPercent);
+                leader.Replica.HandleShareInput(input);
+            })));
         }
 
-        void Report() => Step(() => _core.SharesOrdered(request.Id, [.. answers]));
+        void Report()
+        {
+            // The coordinator takes only the first report of a request.
+            if (!isReported) IsRefusedForMemory = answers.Any(answer => answer.Error == KafkaError.PolicyViolation);
+            isReported = true;
+            Step(() => _core.SharesOrdered(request.Id, [.. answers]));
+        }
     }
 }

@@ -122,8 +122,8 @@ internal abstract class AssignedMember : SimMember
             case KafkaError.CoordinatorLoadInProgress or KafkaError.CoordinatorNotAvailable or KafkaError.NotCoordinator:
             case KafkaError.UnreleasedInstanceId: // The process is started again until the session of the former one is over.
                 break;
-            case KafkaError.GroupMaxSizeReached when this is SimShareMember && Owned.Count == 0 && Clients.HasLackedMemory:
-                break; // The process is started again until a leader has room for the new group.
+            case KafkaError.GroupMaxSizeReached when this is SimShareMember && Owned.Count == 0:
+                break; // GroupHost has checked the reason. The process is started again until a leader has room for the new group.
             default: throw Unexpected((KafkaError)error);
         }
     }

@@ -12,7 +12,7 @@ public sealed class PlantTests
     [
         .. LeaseTests.OwnPlants, .. MoveTests.OwnPlants, .. DirectWriteTests.OwnPlants, .. ClockTests.OwnPlants,
         .. OldFolderTests.OwnPlants, .. CompactedLogTests.OwnPlants, .. GrowthTests.OwnPlants, .. TransactionTests.OwnPlants,
-        .. ShareTests.OwnPlants, .. UnfitNodeTests.OwnPlants, .. LoosenedCheckTests.OwnPlants,
+        .. ShareTests.OwnPlants, .. UnfitNodeTests.OwnPlants, .. LoosenedCheckTests.OwnPlants, .. MemberTests.OwnPlants,
     ];
 
     /// <summary>Every other planted fault, with the seed that found it when measured, and the number of seeds allowed from there.</summary>

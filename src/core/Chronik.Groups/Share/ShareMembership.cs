@@ -164,6 +164,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     private void OnLeadersAnswered(PartitionSet requested, IReadOnlyList<ShareAnswer> answers)
     {
         if (Group.Membership != this || Group.IsDead || _hasAdminRequest) return;
+        if (Table.Limits.PlantedFault == GroupFault.KeepRefusal && _withoutMemory.Count > 0) return;
         PartitionSet confirmed = AnsweredWith(KafkaError.None);
         _full = AnsweredWith(KafkaError.GroupMaxSizeReached);
         // Once a leader has taken the group, it is no longer new, so the others will take it, too.
