@@ -8,15 +8,19 @@ internal sealed class Group
     private readonly GroupTable _table;
 
     /// <summary>A new group is classic and empty. Groups that only have offsets stay so.</summary>
-    public Group(string id, GroupTable table)
+    public Group(string id, string owner, GroupTable table)
     {
         _table = table;
         Id = id;
-        Offsets = new GroupOffsets(table);
+        Owner = owner;
+        Offsets = new GroupOffsets(table, owner);
         Membership = new ClassicMembership(this, table);
     }
 
     public string Id { get; }
+
+    /// <summary>The group and its offsets count for this <see cref="Model.MemoryOwner"/>.</summary>
+    public string Owner { get; }
 
     public Membership Membership { get; set; }
 

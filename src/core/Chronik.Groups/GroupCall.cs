@@ -10,6 +10,9 @@ public readonly record struct RequestOrigin(string ClientId, string ClientHost)
 {
     /// <summary>Says whether the client may see a topic; null when it may see all. Thread-safe.</summary>
     public Func<string, bool>? MaySee { get; init; }
+
+    /// <summary>The client's user; null without a login. The groups that the client creates count for that user's memory.</summary>
+    public string? User { get; init; }
 }
 
 /// <summary>A request that the coordinator has yet to answer.</summary>

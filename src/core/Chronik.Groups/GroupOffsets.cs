@@ -17,7 +17,7 @@ internal readonly record struct CommittedOffset(
 }
 
 /// <summary>A group's committed offsets, and the partitions with newer offsets on their way to the log.</summary>
-internal sealed class GroupOffsets(GroupTable table)
+internal sealed class GroupOffsets(GroupTable table, string owner)
 {
     // Estimates of the memory.
     private const int OffsetBytes = 96;
@@ -120,6 +120,6 @@ internal sealed class GroupOffsets(GroupTable table)
     {
         Count += count;
         table.OffsetCount += count;
-        table.Memory.Add(bytes);
+        table.Memory.Add(owner, bytes);
     }
 }

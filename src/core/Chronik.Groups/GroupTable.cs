@@ -93,20 +93,20 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     }
 
     /// <summary>Returns null, with the reason, when there are too many groups.</summary>
-    public Group? Create(string groupId, out string? refusal)
+    public Group? Create(string groupId, GroupCall call, out string? refusal)
     {
         refusal = Groups.Count >= limits.GroupsMax
             ? $"the coordinator holds groups.max-groups = {limits.GroupsMax} groups"
-            : Memory.WhyNoNewcomer;
-        return refusal is null ? Add(groupId) : null;
+            : Memory.WhyNoNewcomer(groupId, call.Origin.User);
+        return refusal is null ? Add(groupId, call.Origin.User) : null;
     }
 
     /// <summary>Checks no limit, because a group from the log must be loaded.</summary>
-    public Group Add(string groupId)
+    public Group Add(string groupId, string? user = null)
     {
-        Group group = new(groupId, this);
+        Group group = new(groupId, MemoryOwner.Of(groupId, user), this);
         _groups.Add(groupId, group);
-        Memory.Add(BytesOf(group));
+        Memory.Add(group.Owner, BytesOf(group));
         return group;
     }
 
@@ -114,7 +114,7 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     {
         group.Offsets.Clear();
         Histories.Remove(group.Id);
-        if (_groups.Remove(group.Id)) Memory.Add(-BytesOf(group));
+        if (_groups.Remove(group.Id)) Memory.Add(group.Owner, -BytesOf(group));
     }
 
     public void DropIfUnused(Group group)

@@ -32,7 +32,7 @@ internal sealed class OffsetCommits(GroupTable table)
             }
 
             // This client uses the group only for offsets: an administrator, or a consumer that assigns its own partitions.
-            group = table.Create(request.GroupId, out string? refusal);
+            group = table.Create(request.GroupId, call, out string? refusal);
             if (group is null)
             {
                 table.Reply(token, GroupResponses.CommitError(request, KafkaError.CoordinatorNotAvailable), refusal);
@@ -112,11 +112,12 @@ internal sealed class OffsetCommits(GroupTable table)
         }
 
         string? whyNot;
+        long bytes = GroupOffsets.BytesOf(metadata);
         if (group.Offsets.TryGet(partition, out CommittedOffset known))
-            whyNot = table.Memory.WhyNoRoom(GroupOffsets.BytesOf(metadata) - GroupOffsets.BytesOf(known.Metadata) - MetadataSlackBytes);
+            whyNot = table.Memory.WhyNoRoom(group.Owner, bytes - GroupOffsets.BytesOf(known.Metadata) - MetadataSlackBytes);
         else if (table.OffsetCount + commitsBefore >= table.Limits.OffsetsMax)
             whyNot = $"the coordinator holds groups.max-offsets = {table.Limits.OffsetsMax} offsets";
-        else whyNot = table.Memory.WhyNoRoom(GroupOffsets.BytesOf(metadata) * (commitsBefore + 1));
+        else whyNot = table.Memory.WhyNoRoom(group.Owner, bytes * (commitsBefore + 1));
         if (whyNot is null) return KafkaError.None;
         refusal = whyNot;
         return KafkaError.CoordinatorNotAvailable;

@@ -25,7 +25,7 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
         else if (request.GenerationId >= 0) error = KafkaError.IllegalGeneration;
         else
         {
-            group = table.Create(request.GroupId, out refusal);
+            group = table.Create(request.GroupId, call, out refusal);
             if (group is null) error = KafkaError.CoordinatorNotAvailable;
         }
 

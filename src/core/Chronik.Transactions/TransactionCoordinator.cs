@@ -129,7 +129,7 @@ public sealed class TransactionCoordinator : Coordinator
         if (!_table.Transactions.TryGetValue(id, out Transaction? transaction))
         {
             if (call.Message is not InitProducerIdRequest) _table.Refuse(call, KafkaError.InvalidProducerIdMapping);
-            else if (_table.WhyNoNewId is { } reason) _table.Refuse(call, KafkaError.CoordinatorNotAvailable, reason);
+            else if (_table.WhyNoNewId(id) is { } reason) _table.Refuse(call, KafkaError.CoordinatorNotAvailable, reason);
             else transaction = _table.Add(id);
             if (transaction is null) return;
         }

@@ -22,9 +22,9 @@ internal sealed class TransactionTable(TransactionLimits limits, Func<long> cloc
     public CoordinatorMemory Memory { get; } = new(limits.Memory, "transactional ids", TransactionLimits.MemoryKey);
 
     /// <summary>Null while there is room for a new id.</summary>
-    public string? WhyNoNewId => _transactions.Count >= limits.IdsMax
+    public string? WhyNoNewId(string id) => _transactions.Count >= limits.IdsMax
         ? $"the coordinator holds {limits.IdsMax} transactional ids, its fixed limit"
-        : Memory.WhyNoNewcomer;
+        : Memory.WhyNoNewcomer(id);
 
     public override TransactionEffects Effects { get; } = new();
 
@@ -34,13 +34,13 @@ internal sealed class TransactionTable(TransactionLimits limits, Func<long> cloc
     {
         Transaction transaction = new(id);
         _transactions.Add(id, transaction);
-        Memory.Add(BytesOf(id));
+        Memory.Add(MemoryOwner.Of(id), BytesOf(id));
         return transaction;
     }
 
     public void Remove(string id)
     {
-        if (_transactions.Remove(id)) Memory.Add(-BytesOf(id));
+        if (_transactions.Remove(id)) Memory.Add(MemoryOwner.Of(id), -BytesOf(id));
     }
 
     public void DeferCall(Transaction transaction, TransactionCall call)

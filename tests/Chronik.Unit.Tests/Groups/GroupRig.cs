@@ -37,6 +37,9 @@ internal sealed class GroupRig
     /// <summary>The committed records, in order.</summary>
     public List<CoordinatorRecord> Log { get; } = [];
 
+    /// <summary>The user who sends the requests; null without a login.</summary>
+    public string? User { get; set; }
+
     public bool HoldWrites { get; set; }
 
     /// <summary>Checks of expressions end only with <see cref="Check"/>.</summary>
@@ -63,7 +66,7 @@ internal sealed class GroupRig
     {
         int token = _nextToken++;
         _open.Add(token);
-        Step(() => Core.Ask(token, request, version, new RequestOrigin(clientId, host) { MaySee = maySee }));
+        Step(() => Core.Ask(token, request, version, new RequestOrigin(clientId, host) { MaySee = maySee, User = User }));
         return token;
     }
 

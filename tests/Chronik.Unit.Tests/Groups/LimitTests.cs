@@ -1,3 +1,4 @@
+using System.Globalization;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using static Chronik.Groups.Tests.Requests;
@@ -28,13 +29,51 @@ public class LimitTests
         int groups = 0;
         while (rig.Commit(CommitOf(1, group: $"job {groups}")) == KafkaError.None) Assert.InRange(++groups, 0, 100);
         Assert.InRange(memory.Used, 80_000, 82_000);
-        Assert.Contains("of 100000 bytes (chronik.limits.offset-memory)", rig.Refusal(rig.Ask(JoinOf(group: "new"), JoinV)));
+        Assert.Contains("of 100000 bytes (chronik.limits.offset-memory)", rig.Refusal(rig.Ask(JoinOf(group: "job 1000"), JoinV)));
 
         int partitions = 1;
         while (rig.Commit(CommitOf(1, partition: partitions)) == KafkaError.None) Assert.InRange(++partitions, 0, 1_000);
         Assert.InRange(memory.Used, 99_000, 100_000);
         Assert.Equal(KafkaError.None, rig.Commit(CommitOf(2, metadata: "a short text")));
         Assert.Equal(KafkaError.CoordinatorNotAvailable, rig.Commit(CommitOf(3, metadata: new string('x', 4_000))));
+    }
+
+    [Theory]
+    [InlineData("report-job-{0}")]
+    [InlineData("report-job-c{0:x}7f-b1")]
+    [InlineData("e{0:x}0a3c-77d1")]
+    [InlineData("job{0}")]
+    public void An_application_that_abandons_its_groups_locks_out_only_itself(string pattern)
+    {
+        GroupRig rig = new(NoDelay with { OffsetMemory = new MemoryAccount(1_000_000) });
+        int groups = 0;
+        while (rig.Commit(CommitOf(7, group: Name(groups))) == KafkaError.None) Assert.InRange(++groups, 0, 600);
+        rig.Core.Abandon();
+        rig.Restart();
+        Assert.Contains("; those of the prefix '", rig.Refusal(rig.Ask(CommitOf(1, group: Name(groups)), 9)));
+        Assert.Equal(KafkaError.None, rig.Commit(CommitOf(1, group: "report-daily-1")));
+        Assert.Equal(KafkaError.MemberIdRequired, rig.Join(out _, JoinOf(group: "billing")));
+        Assert.Equal(KafkaError.None, new ConsumerClient(rig, "member", group: "shipping").Beat());
+        Assert.Equal(7, rig.Fetch(Name(0)));
+
+        string Name(int job) => string.Format(CultureInfo.InvariantCulture, pattern, job);
+    }
+
+    [Fact]
+    public void A_user_who_abandons_groups_of_any_names_locks_out_no_other_user()
+    {
+        GroupRig rig = new(NoDelay with { OffsetMemory = new MemoryAccount(1_000_000) }) { User = "alice" };
+        int groups = 0;
+        while (rig.Commit(CommitOf(1, group: $"job-{groups}")) == KafkaError.None) Assert.InRange(++groups, 0, 600);
+        Assert.Contains("; those of the user alice use ", rig.Refusal(rig.Ask(CommitOf(1, group: "another name"), 9)));
+        rig.User = "bob";
+        Assert.Equal(KafkaError.None, rig.Commit(CommitOf(1, group: $"job-{groups}")));
+
+        // The log has no users, so the next coordinator knows the groups by their prefix.
+        rig.Core.Abandon();
+        rig.Restart();
+        rig.User = "alice";
+        Assert.Equal(KafkaError.CoordinatorNotAvailable, rig.Commit(CommitOf(1, group: $"job-{groups + 1}")));
     }
 
     [Fact]

@@ -170,6 +170,19 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
+    public void An_application_that_abandons_its_ids_locks_out_only_itself()
+    {
+        _rig.Limits = new TransactionLimits { Memory = new MemoryAccount(100_000) };
+        _rig.Restart();
+        int ids = 0;
+        while (Init($"job-{ids}") == KafkaError.None) Assert.InRange(++ids, 0, 160);
+        Assert.Equal(KafkaError.None, Init("billing-1"));
+
+        KafkaError Init(string id) => (KafkaError)_rig.Reply<InitProducerIdResponse>(
+            _rig.Ask(new InitProducerIdRequest { TransactionalId = id, TransactionTimeoutMs = 1000 }, 4)).ErrorCode;
+    }
+
+    [Fact]
     public void While_the_memory_is_full_known_ids_are_loaded_and_work_and_a_new_one_waits_for_their_expiry()
     {
         _rig.Init();

@@ -39,7 +39,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
                 return;
             }
 
-            found = table.Create(request.GroupId, out string? refusal);
+            found = table.Create(request.GroupId, call, out string? refusal);
             if (found is null)
             {
                 Refuse(join, memberId: "", KafkaError.CoordinatorNotAvailable, refusal);

@@ -46,7 +46,7 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
         }
 
         string? refusal = null;
-        group ??= table.Create(groupId, out refusal);
+        group ??= table.Create(groupId, call, out refusal);
         if (group is null) Refuse(call, request, KafkaError.CoordinatorNotAvailable, refusal!, isLimit: true);
         else if (group.IsDead) Refuse(call, request, KafkaError.CoordinatorNotAvailable, "The group is being deleted.");
         else HandleHeartbeat(call, request, group);

@@ -35,7 +35,8 @@ internal sealed class ShareGroupOffsets(GroupTable table)
     {
         // An administrator may say where a group begins before its first member comes.
         bool isNew = table.Topics is not null && request.GroupId.Length > 0 && !table.Groups.ContainsKey(request.GroupId);
-        if (isNew && table.Create(request.GroupId, out _) is { } group) group.ChangeMembership(new ShareMembership(group, table));
+        if (isNew && table.Create(request.GroupId, call, out _) is { } group)
+            group.ChangeMembership(new ShareMembership(group, table));
         if (FindEmptyOrRefuse(call, request, request.GroupId) is not { } membership) return;
         AlterShareGroupOffsetsResponse response = new();
         List<SharePlace> places = [];
