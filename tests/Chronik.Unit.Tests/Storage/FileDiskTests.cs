@@ -60,6 +60,20 @@ public sealed class FileDiskTests : IDisposable
     }
 
     [Fact]
+    public void The_search_for_the_largest_timestamp_opens_one_of_many_segments()
+    {
+        FileDisk disk = new();
+        using NodeStorage storage = Make.Open(disk, Make.Small(_directory), _pool);
+        PartitionLog log = storage.OpenLog(Make.GroupA, new LogOptions { SegmentBytes = 1 });
+        for (int i = 0; i < 40; i++) Make.AppendTo(log, _pool, Make.Batch(i, 1, firstTimestamp: 1000 + Math.Min(i, 30)));
+        Make.Checkpoint(storage, log, 1);
+        log.CloseFull();
+        int before = disk.OpenFiles;
+        Assert.Equal(30, log.MaxTimestamp(log.NextOffset)?.Offset.Value);
+        Assert.InRange(disk.OpenFiles - before, 1, 2);
+    }
+
+    [Fact]
     public async Task Readers_of_many_old_segments_keep_few_files_open_while_the_log_is_shortened()
     {
         const int Allowed = 32;

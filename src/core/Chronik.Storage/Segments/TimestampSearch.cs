@@ -49,16 +49,18 @@ public static class TimestampSearch
     /// <exception cref="StorageException">The search has met a damaged batch.</exception>
     public static TimestampedOffset? MaxTimestamp(this PartitionLog log, KafkaOffset limit)
     {
+        // Segments know their largest timestamps, so the search begins with the most promising one. Usually it reads no other.
+        PriorityQueue<Segment, (long NegatedMs, long BaseOffset)> candidates = new(log.Segments
+            .Where(segment => segment.BaseOffset < limit.Value && segment.Bytes > 0 && segment.MaxTimestamp >= 0)
+            .Select(segment => (segment, (-segment.MaxTimestamp, segment.BaseOffset))));
         TimestampedOffset? best = null;
-        foreach (Segment segment in log.Segments)
+        while (candidates.TryDequeue(out Segment? segment, out (long NegatedMs, long BaseOffset) bound))
         {
-            if (segment.BaseOffset >= limit.Value) break;
-            long end = segment.Bytes;
-            long bestMs = best?.TimestampMs ?? -1;
-            if (end == 0 || segment.MaxTimestamp <= bestMs || !segment.TryAcquire()) continue;
+            if (!Beats(-bound.NegatedMs, bound.BaseOffset)) break;
+            if (!segment.TryAcquire()) continue;
             try
             {
-                if (log.LargestIn(segment, end, limit) is { } found && found.TimestampMs > bestMs) best = found;
+                if (log.LargestIn(segment, segment.Bytes, limit) is { } found && Beats(found.TimestampMs, found.Offset.Value)) best = found;
             }
             finally
             {
@@ -67,6 +69,9 @@ public static class TimestampSearch
         }
 
         return best;
+
+        bool Beats(long timestampMs, long offset) =>
+            best is not { } known || timestampMs > known.TimestampMs || (timestampMs == known.TimestampMs && offset < known.Offset.Value);
     }
 
     private static TimestampedOffset? LargestIn(this PartitionLog log, Segment segment, long end, KafkaOffset limit)

@@ -48,6 +48,7 @@ internal sealed class TimestampLookup(Partition partition, RemoteReader? store, 
             foreach (RemoteRange range in RemoteOnly(view, localStart).OrderByDescending(range => range.MaxTimestamp))
             {
                 if (best is { } largest && range.MaxTimestamp < largest.TimestampMs) break;
+                if (best is { } equal && range.MaxTimestamp == equal.TimestampMs && range.First > equal.Offset) break; // Loses the tie.
                 TimestampedOffset? found = await SearchAsync(range, atLeast: null, view.LogStartOffset).ConfigureAwait(false);
                 if (HasLargerTimestamp(found, best) || WinsTie(found, best)) best = found;
             }
