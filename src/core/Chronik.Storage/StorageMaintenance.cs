@@ -273,6 +273,7 @@ internal sealed class StorageMaintenance(
     private void ReleaseSegments(LogCapture capture)
     {
         foreach (Segment segment in capture.Dirty.Concat(capture.Removed).Concat(capture.Sealed)) segment.Release();
+        context.OpenSegments.AddUnsynced(-capture.Rolls);
         context.OpenSegments.CloseSurplus();
     }
 }

@@ -150,6 +150,33 @@ public sealed class PartitionLogTests : IDisposable
     }
 
     [Fact]
+    public void Unsynced_segments_ask_for_a_checkpoint_and_then_stop_rolling_by_age_so_that_few_files_are_open()
+    {
+        PartitionLog log = _storage.OpenLog(Make.GroupA, new LogOptions { SegmentMs = 1 });
+        List<byte[]> batches = [];
+        Append(256);
+        Assert.False(log.NeedsCheckpointToCloseFiles);
+        Append(1);
+        Assert.True(log.NeedsCheckpointToCloseFiles);
+        Append(1_000);
+        Assert.Equal(513, log.Segments.Length);
+
+        Make.Checkpoint(_storage, log, 1);
+        Append(10);
+        Assert.Equal((523, false), (log.Segments.Length, log.NeedsCheckpointToCloseFiles));
+        Assert.Equal(batches.SelectMany(batch => batch), Make.ReadAll(log, KafkaOffset.Zero));
+
+        void Append(int count)
+        {
+            for (int i = 0; i < count; i++)
+            {
+                batches.Add(Make.Batch(batches.Count, 1, firstTimestamp: 10L * batches.Count));
+                Make.AppendTo(log, _pool, batches[^1]);
+            }
+        }
+    }
+
+    [Fact]
     public void No_later_record_wins_against_the_largest_possible_timestamp()
     {
         PartitionLog log = _storage.OpenLog(Make.GroupA, Tiny);

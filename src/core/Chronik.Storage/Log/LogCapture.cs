@@ -6,6 +6,7 @@ namespace Chronik.Storage;
 /// <param name="Removed">Segments to delete after the checkpoint is durable.</param>
 /// <param name="Sealed">Segments to trim after the checkpoint is durable.</param>
 /// <param name="NamesChanged">True if the directory has new files, so it needs a sync.</param>
+/// <param name="Rolls">How many segments have become full since the last capture.</param>
 internal sealed record LogCapture(
     PartitionLog Log, SegmentInfo[] Segments, List<Segment> Dirty, List<Segment> FullIndexes, List<Segment> Removed, List<Segment> Sealed,
-    bool NamesChanged);
+    bool NamesChanged, int Rolls);

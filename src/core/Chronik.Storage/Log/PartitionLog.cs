@@ -19,6 +19,8 @@ namespace Chronik.Storage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PartitionLog
 {
+    private const int SmallSegmentBytes = 1 << 20; // The lowest segment.bytes of a topic.
+
     private readonly IDisk _disk;
     private readonly BufferPool _pool;
     private readonly TimeProvider _time;
@@ -39,6 +41,7 @@ public sealed class PartitionLog
     private long _logStart;
     private long _next;
     private long _appendedMs; // Time of the last append; 0 before the first.
+    private int _rolls; // How many segments have become full since the last checkpoint began.
     private bool _directoryMade;
     private bool _isPrepared; // True while the active segment is open.
     private bool _namesChanged; // True if the folder has new files, so the next checkpoint must sync it.
@@ -118,8 +121,17 @@ public sealed class PartitionLog
     /// <summary>The end of the log in the last checkpoint.</summary>
     internal long DurableTo => Volatile.Read(ref _durableTo);
 
-    /// <summary>True if files are scarce, and a full segment keeps its own open until they are synced. Only for the writer.</summary>
-    internal bool NeedsCheckpointToCloseFiles => _segments is [.., { Dirty: true }, _] && _disk.OpenFiles >= _storage.MaxOpenFiles() / 2;
+    /// <summary>True if many files are open, and a full segment keeps its own until they are synced. Only for the writer.</summary>
+    internal bool NeedsCheckpointToCloseFiles =>
+        _segments is [.., { Dirty: true }, _] && (_openSegments.NeedsCheckpoints || _disk.OpenFiles >= _storage.MaxOpenFiles() / 2);
+
+    /// <summary>
+    /// A small segment.ms can end a segment with each batch, far faster than a disk syncs files. So while checkpoints are behind, age ends
+    /// no small segment. Otherwise the unsynced segments would take all file handles.
+    /// </summary>
+    private LogOptions RollingOptions => _openSegments.AreCheckpointsBehind
+        ? _options with { AgesFromBytes = Math.Max(_options.AgesFromBytes, SmallSegmentBytes) }
+        : _options;
 
     /// <summary>
     /// Opens the files for the next append. So a shortage of file handles shows before the node promises anything. Only the writer calls
@@ -164,7 +176,7 @@ public sealed class PartitionLog
         try
         {
             _placed ??= new PlacedBatches(_storage.PlantedFault);
-            return _placed.Add(active, entries, earlier, _next, _options, _time.GetUtcNow().ToUnixTimeMilliseconds());
+            return _placed.Add(active, entries, earlier, _next, RollingOptions, _time.GetUtcNow().ToUnixTimeMilliseconds());
         }
         catch (StorageException shortage) when (shortage.IsShortage)
         {
@@ -297,7 +309,8 @@ public sealed class PartitionLog
         List<Segment> fullIndexes = dirty.FindAll(segment => segment.Index.TakeHasFilledPage() || segment != _segments[^1]);
         SegmentInfo[] infos = [.. _segments.Select(segment => segment.Info)];
         LogCapture capture = new(
-            this, infos, dirty, fullIndexes, _removed.TakeRemoved(covered), _removed.TakeSealed(covered), _namesChanged);
+            this, infos, dirty, fullIndexes, _removed.TakeRemoved(covered), _removed.TakeSealed(covered), _namesChanged, _rolls);
+        _rolls = 0;
         _namesChanged = false;
         MarkFull();
         return capture;
@@ -318,6 +331,8 @@ public sealed class PartitionLog
         }
 
         _removed.Close();
+        _openSegments.AddUnsynced(-_rolls);
+        _rolls = 0;
     }
 
     public LogCompaction Compaction { get; }
@@ -368,7 +383,7 @@ public sealed class PartitionLog
     private int Write(ReadOnlySpan<BufferSlice> batches)
     {
         Segment segment = SegmentFor(batches[0]);
-        int count = SegmentRolling.CountThatFit(segment, batches, _options, _appendedMs);
+        int count = SegmentRolling.CountThatFit(segment, batches, RollingOptions, _appendedMs);
         segment.Log.Write(batches[..count], segment.Bytes);
         return count;
     }
@@ -413,7 +428,7 @@ public sealed class PartitionLog
         if (segments.Length > 0)
         {
             Segment last = segments[^1];
-            bool fits = last.Bytes == 0 || SegmentRolling.Fits(last, last.Bytes, last.FirstTimestamp, batch, _options, _appendedMs);
+            bool fits = last.Bytes == 0 || SegmentRolling.Fits(last, last.Bytes, last.FirstTimestamp, batch, RollingOptions, _appendedMs);
             if (fits && !last.IsSealed) return last;
         }
 
@@ -440,6 +455,12 @@ public sealed class PartitionLog
         Segment segment = Segment.Create(_disk, Directory, _next, AppendedMs, isNameTaken ? Compaction.NextFileNumber() : 0);
         segment.LogFailures = FailedReads;
         _namesChanged = true;
+        if (_segments.Length > 0)
+        {
+            _rolls++;
+            _openSegments.AddUnsynced(1);
+        }
+
         _segments = [.. _segments, segment];
         _isPrepared = true;
         return segment;

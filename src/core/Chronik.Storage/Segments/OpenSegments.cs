@@ -4,6 +4,10 @@ namespace Chronik.Storage;
 /// Limits how many full segments of a node keep their files open. Those that were opened first are closed first, unless they have readers.
 /// Thread-safe.
 /// </summary>
+/// <remarks>
+/// A full segment cannot close its files before a checkpoint has synced them, because Linux may report lost bytes only to an open handle.
+/// So this class also counts those segments, and tells the logs when they are too many.
+/// </remarks>
 internal sealed class OpenSegments(StorageOptions options)
 {
     private const int Most = 512;
@@ -12,6 +16,16 @@ internal sealed class OpenSegments(StorageOptions options)
     private readonly Queue<Segment> _order = new();
     private readonly HashSet<Segment> _members = [];
     private readonly Lock _lock = new();
+    private int _unsynced;
+
+    /// <summary>True if each log with an unsynced full segment should start a checkpoint.</summary>
+    public bool NeedsCheckpoints => Volatile.Read(ref _unsynced) >= Most / 2;
+
+    /// <summary>True if segments become full faster than checkpoints sync them.</summary>
+    public bool AreCheckpointsBehind => Volatile.Read(ref _unsynced) >= Most;
+
+    /// <param name="count">Negative when a checkpoint has ended.</param>
+    public void AddUnsynced(int count) => Interlocked.Add(ref _unsynced, count);
 
     public void Add(Segment segment)
     {
