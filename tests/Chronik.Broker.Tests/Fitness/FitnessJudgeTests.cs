@@ -48,6 +48,23 @@ public sealed class FitnessJudgeTests
         Assert.Equal(TimeSpan.Zero, Judge(Healthy).LongestWait);
     }
 
+    [Theory]
+    [InlineData(0, 200, true)]
+    [InlineData(9_000, 12_000, false)]
+    public void Only_a_stall_that_the_peers_have_shared_excuses_the_next_node(int peersMs, int reportedMs, bool isNextStalled)
+    {
+        Judge(Waiting(200), 0, 0);
+        Judge(Healthy, 0, 0);
+        for (int ms = 100; ms <= 12_000; ms += 100) Judge(Waiting(ms), peersMs, peersMs);
+        Assert.True(_judge.Report is { IsStalled: true, LongestWait.TotalSeconds: 12 });
+        FitnessReport recovered = Judge(Healthy, peersMs, peersMs);
+        Assert.Equal(reportedMs, recovered.LongestWait.TotalMilliseconds);
+
+        FitnessJudge next = new(new FitnessLimits(), _clock);
+        next.Judge(Waiting(1_500), [recovered, FitnessReport.Fit]);
+        Assert.Equal(isNextStalled, next.Report.IsStalled);
+    }
+
     [Fact]
     public void A_disk_near_its_reserve_stays_full()
     {

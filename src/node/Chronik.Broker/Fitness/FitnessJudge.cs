@@ -16,6 +16,9 @@ internal sealed class FitnessJudge(FitnessLimits limits, TimeProvider time)
     private (string Problem, long SeenAt)? _stall;
     private (string Problem, long SeenAt)? _fullDisk;
     private long? _missingSince;
+    private TimeSpan _lastWait;
+    private TimeSpan _longestEarlierWait; // The report's longest wait, before the present wait began.
+    private bool _isStalledAlone; // The present stall began while the peers' work went on.
 
     public FitnessReport Report { get; private set; } = FitnessReport.Fit;
 
@@ -35,6 +38,7 @@ internal sealed class FitnessJudge(FitnessLimits limits, TimeProvider time)
     {
         long now = time.GetTimestamp();
         bool isStalled = IsStalled(evidence.LongestWait, peers);
+        ForgetEndedStall(evidence.LongestWait.Time, isStalled, peers);
         _stall = isStalled ? (DescribeStall(evidence), now) : Lingering(_stall, now);
         _fullDisk = DescribeFullDisk(evidence) is { } full ? (full, now) : Lingering(_fullDisk, now);
         _missingSince = evidence.Missing is null ? null : _missingSince ?? now;
@@ -65,11 +69,28 @@ internal sealed class FitnessJudge(FitnessLimits limits, TimeProvider time)
     {
         if (wait.Time < limits.StalledAfter) return false;
         if (Report.IsStalled || wait.Time >= limits.AlwaysStalledAfter) return true; // Only progress ends a stall.
+        return IsFarLonger(wait.Time, peers);
+    }
+
+    private bool IsFarLonger(TimeSpan wait, IReadOnlyList<FitnessReport> peers)
+    {
         if (peers.Count == 0) return false;
 
         // The upper median: while half of the peers wait as well, no majority could do better.
         TimeSpan usual = peers.Select(peer => peer.LongestWait).Order().ElementAt(peers.Count / 2);
-        return wait.Time / limits.StallFactor >= usual;
+        return wait / limits.StallFactor >= usual;
+    }
+
+    /// <summary>
+    /// The peers take this node's longest wait for a usual one, and of two peers the longer wait counts. A stall of this node alone was not
+    /// usual. If it stayed in the report after its end, it would excuse the next node that hangs.
+    /// </summary>
+    private void ForgetEndedStall(TimeSpan wait, bool isStalled, IReadOnlyList<FitnessReport> peers)
+    {
+        if (_isStalledAlone && !isStalled) _longestWait.LimitTo(_longestEarlierWait);
+        else if (!isStalled && wait <= _lastWait) _longestEarlierWait = Report.LongestWait;
+        _isStalledAlone = isStalled && (Report.IsStalled ? _isStalledAlone : IsFarLonger(wait, peers));
+        _lastWait = wait;
     }
 
     private static string DescribeStall(in FitnessEvidence evidence)

@@ -45,7 +45,7 @@ internal sealed record FitnessReport(UnfitReason Reason, string? Problem)
     /// <summary>Null from versions that do not measure their disks.</summary>
     public DiskReport? Disk { get; init; }
 
-    /// <summary>The longest time for which any of the node's work has lately made no progress.</summary>
+    /// <summary>The longest time for which any of the node's work has lately made no progress, without its own past stalls.</summary>
     public TimeSpan LongestWait { get; init; }
 
     /// <summary>Below level 8, a slow disk is the only reason for which a node keeps a peer's leaderships.</summary>

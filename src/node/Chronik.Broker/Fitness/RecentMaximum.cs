@@ -20,4 +20,11 @@ internal sealed class RecentMaximum(TimeSpan period, TimeProvider time)
         if (value > _present) _present = value;
         return _present > _previous ? _present : _previous;
     }
+
+    /// <summary>Forgets how far the added times have exceeded a limit.</summary>
+    public void LimitTo(TimeSpan limit)
+    {
+        if (_present > limit) _present = limit;
+        if (_previous > limit) _previous = limit;
+    }
 }
