@@ -8,10 +8,12 @@ internal sealed class NameList : IReadOnlyList<string>, IEquatable<NameList>
     public static readonly NameList Empty = new([]);
 
     private readonly string[] _sorted;
+    private readonly int _hash; // Of all names, because the lists of a large group may differ in any of them.
 
     private NameList(string[] sorted)
     {
         _sorted = sorted;
+        _hash = sorted.Aggregate(0, HashCode.Combine);
         Bytes = sorted.Sum(name => 32L + (sizeof(char) * name.Length));
     }
 
@@ -36,7 +38,7 @@ internal sealed class NameList : IReadOnlyList<string>, IEquatable<NameList>
 
     public override bool Equals(object? obj) => Equals(obj as NameList);
 
-    public override int GetHashCode() => Count == 0 ? 0 : HashCode.Combine(Count, _sorted[0], _sorted[^1]);
+    public override int GetHashCode() => _hash;
 
     public IEnumerator<string> GetEnumerator() => ((IEnumerable<string>)_sorted).GetEnumerator();
 

@@ -151,7 +151,8 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         {
             if (!Image.SubscribedExpressions.Contains(expression)) continue;
             if (Image.Expressions.TryGetValue(expression, out ResolvedTopics? known) && known.Topics.Equals(topics)) continue;
-            Image = Image with { Expressions = Image.Expressions.SetItem(expression, new ResolvedTopics(topics, Now)), ComparedWith = null };
+            ResolvedTopics found = new(topics, Now);
+            Image = Image with { Expressions = Image.Expressions.SetItem(expression, found), ComparedWith = null };
             MustRebalance = true;
         }
     }

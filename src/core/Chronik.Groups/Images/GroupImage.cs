@@ -38,7 +38,7 @@ internal abstract record GroupImage<TImage, TMember>
     public ImmutableDictionary<string, string> StaticMembers { get; private init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>The topics that members subscribe to by name.</summary>
-    public Tally<string> SubscribedNames { get; private init; } = Tally<string>.Empty;
+    public Tally<string> SubscribedNames => Subscriptions.Names;
 
     public bool AreAllAtTarget => ReconciledEpochs.CountOf(AssignmentEpoch) == Members.Count;
 
@@ -51,6 +51,8 @@ internal abstract record GroupImage<TImage, TMember>
             return AreAllAtTarget ? "Stable" : "Reconciling";
         }
     }
+
+    private Subscriptions Subscriptions { get; init; } = Subscriptions.None;
 
     /// <summary>The epochs of the members that have their targets.</summary>
     private Tally<int> ReconciledEpochs { get; init; } = Tally<int>.Empty;
@@ -70,19 +72,15 @@ internal abstract record GroupImage<TImage, TMember>
     /// <param name="next">Null for a member that is removed.</param>
     protected virtual TImage Replace(TMember? old, TMember? next)
     {
-        NameList oldNames = old?.Topics ?? NameList.Empty;
-        NameList nextNames = next?.Topics ?? NameList.Empty;
         int[] oldEpoch = old is { IsReconciled: true } ? [old.Epoch] : [];
         int[] nextEpoch = next is { IsReconciled: true } ? [next.Epoch] : [];
-        bool haveNamesChanged = false;
         return (TImage)(this with
         {
             Members = next is null ? Members.Remove(old!.Id) : Members.SetItem(next.Id, next),
             StaticMembers = ReplaceStatic(old, next),
             ReconciledEpochs = oldEpoch.SequenceEqual(nextEpoch) ? ReconciledEpochs : ReconciledEpochs.Replace(oldEpoch, nextEpoch),
-            SubscribedNames =
-                oldNames.Equals(nextNames) ? SubscribedNames : SubscribedNames.Replace(oldNames, nextNames, out haveNamesChanged),
-            ComparedWith = haveNamesChanged ? null : ComparedWith,
+            Subscriptions = Subscriptions.Replace(old?.Topics ?? NameList.Empty, next?.Topics ?? NameList.Empty, out bool hasOtherNames),
+            ComparedWith = hasOtherNames ? null : ComparedWith,
         });
     }
 

@@ -46,4 +46,5 @@ internal readonly record struct GroupAnswer(IResponseMessage? Response, string? 
 /// <param name="Image">The group's next image.</param>
 /// <param name="Answers">One for each input.</param>
 /// <param name="Changed">The sorted ids of the members that may have come, gone or changed. All others are as before.</param>
-internal readonly record struct GroupDecision<TImage>(TImage Image, IReadOnlyList<GroupAnswer> Answers, IReadOnlyCollection<string> Changed);
+internal readonly record struct GroupDecision<TImage>(
+    TImage Image, IReadOnlyList<GroupAnswer> Answers, IReadOnlyCollection<string> Changed);

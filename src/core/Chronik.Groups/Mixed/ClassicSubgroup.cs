@@ -9,7 +9,7 @@ namespace Chronik.Groups;
 /// for new partitions.
 /// </summary>
 /// <remarks>The leader and the protocol change only with the group's epoch. So each member knows them when it has that epoch.</remarks>
-/// <param name="Members">The leader first. Ordering by instance id keeps a static member the leader when it returns with another id.</param>
+/// <param name="Members">The leader first. Ordering by instance id keeps a static leader when it returns with another id.</param>
 /// <param name="Supporters">By protocol name: how many members support the protocol.</param>
 internal sealed record ClassicSubgroup(ImmutableSortedSet<(string Rank, string Id)> Members, Tally<string> Supporters)
 {

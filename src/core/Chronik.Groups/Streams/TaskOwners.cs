@@ -2,8 +2,8 @@ namespace Chronik.Groups;
 
 /// <summary>The tasks that the members of a streams group own, also those that they must give back.</summary>
 /// <param name="Active">The active tasks.</param>
-/// <param name="OfProcesses">The tasks of each process, in either role.</param>
-internal sealed record TaskOwners(Tally<StreamsTask> Active, Tally<(string ProcessId, StreamsTask Task)> OfProcesses)
+/// <param name="OfProcesses">Pairs of a process id and a task that the process has in either role.</param>
+internal sealed record TaskOwners(Tally<StreamsTask> Active, Tally<(string, StreamsTask)> OfProcesses)
 {
     public static readonly TaskOwners None = new(Tally<StreamsTask>.Empty, Tally<(string, StreamsTask)>.Empty);
 
