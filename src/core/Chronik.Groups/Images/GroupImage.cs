@@ -17,6 +17,9 @@ internal abstract record GroupImage<TImage, TMember>
 {
     public static readonly TImage None = new();
 
+    private const int IndexOverhead = 768;
+    private const long BytesPerName = 64;
+
     /// <summary>0 for a group that was never written.</summary>
     public int Epoch { get; init; }
 
@@ -39,6 +42,9 @@ internal abstract record GroupImage<TImage, TMember>
 
     /// <summary>The topics that members subscribe to by name.</summary>
     public Tally<string> SubscribedNames => Subscriptions.Names;
+
+    /// <summary>Approximate memory of the indexes, without what <see cref="ImageMember.Bytes"/> counts.</summary>
+    public long IndexBytes => Members.IsEmpty ? 0 : IndexOverhead + (BytesPerName * SubscribedNames.KeyCount);
 
     public bool AreAllAtTarget => ReconciledEpochs.CountOf(AssignmentEpoch) == Members.Count;
 

@@ -142,7 +142,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     /// <summary>Adapts timers and <see cref="Membership.Bytes"/> to <see cref="Image"/>, which has just changed.</summary>
     protected virtual void OnImageChanged(TImage before, IEnumerable<string> changedMembers)
     {
-        long bytes = 0;
+        long bytes = Image.IndexBytes - before.IndexBytes;
         foreach (string memberId in changedMembers)
         {
             TMember? known = before.Members.GetValueOrDefault(memberId);

@@ -15,6 +15,8 @@ internal sealed class Tally<TKey>
     /// <summary>The keys with a count above 0, in no fixed order.</summary>
     public IEnumerable<TKey> Keys => _counts.Keys;
 
+    public int KeyCount => _counts.Count;
+
     public int CountOf(TKey key) => _counts.TryGetValue(key, out int count) ? count : 0;
 
     public bool Contains(TKey key) => _counts.ContainsKey(key);
