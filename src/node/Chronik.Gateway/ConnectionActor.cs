@@ -5,6 +5,7 @@ using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Handlers;
 using Chronik.Gateway.Network;
 using Chronik.Protocol;
+using Chronik.Replication;
 using Chronik.Security;
 
 namespace Chronik.Gateway;
@@ -41,6 +42,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
     private ITimer? _timer;
     private long _timerDue;
     private (long Sends, long At)? _lastProgress; // Of the sender, as the checks during a shortage have seen it.
+    private PendingResponse? _acquired; // Of the response that is being sent. A share fetch runs alone.
     private int _unsentResponses;
     private bool _lastStartedRunsAlone;
     private bool _inputEnded;
@@ -124,8 +126,9 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
 
     // A client that has closed its side no longer waits for a long poll, a join or memory. Batches that it has sent are still appended.
     private bool IsNonProduceWaiting =>
-        (_running.TryPeek(out Request? first) || (_waiting.TryPeek(out first) && first.AnswerMemory.IsWaiting))
-        && first.Key != (short)ApiKey.Produce && !first.IsDone;
+        _running.TryPeek(out Request? first)
+            ? first.Key != (short)ApiKey.Produce && !first.IsDone
+            : _waiting.TryPeek(out first) && first.AnswerMemory.IsWaiting && _waiting.All(one => one.Key != (short)ApiKey.Produce);
 
     private void Advance()
     {
@@ -133,7 +136,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
         {
             StartWaiting();
         }
-        while (SendAnswered() && _waiting.TryPeek(out Request? next) && !next.AnswerMemory.IsWaiting);
+        while (SendAnswered() && !_closing && _waiting.TryPeek(out Request? next) && !next.AnswerMemory.IsWaiting);
     }
 
     private void StartWaiting()
@@ -271,6 +274,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
             }
 
             _sender.Enqueue(first);
+            _acquired = first.Acquired;
             _unsentResponses++;
         }
 
@@ -278,6 +282,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
         {
             using RunningSteps.Step step = _connection.Services.Steps.Begin(this);
             _sender.Pump(_sent);
+            _acquired?.Progress = _sender.CompletedSends;
         }
         finally
         {
@@ -325,7 +330,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
             request.Operation?.Dispose();
             request.Operation = null;
             if (request.IsDone) request.Release();
-            else request.ReturnAnswerMemory();
+            else request.Abandon();
         }
     }
 

@@ -19,8 +19,6 @@ internal sealed class Crowd : IDisposable
     private const int OtherTopics = 100;
     private const int SmallBytes = 200;
 
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100); // The default of Kafka's clients.
-
     private readonly List<LeaderConnection> _connections = [];
     private readonly ConcurrentDictionary<long, int> _written = []; // The size of each acknowledged batch, by its offset.
     private readonly ConcurrentDictionary<long, bool> _workedOff = [];
@@ -139,7 +137,7 @@ internal sealed class Crowd : IDisposable
             ProduceResponse.PartitionProduceResponse answer = (await connection.CallAsync(request, 9)).Responses[0].PartitionResponses[0];
             if (answer.ErrorCode == 0) return answer.BaseOffset;
             if (answer.ErrorCode != (short)KafkaError.NotEnoughReplicas) throw Failure(answer.ErrorCode);
-            await Task.Delay(RetryPause);
+            await Task.Delay(LeaderConnection.RetryPause);
         }
     }
 

@@ -6,6 +6,8 @@ namespace Chronik.EndToEnd.Tests.Flood;
 /// <summary>A client's connection to the leader of a topic's only partition. After an error, it asks for the leader again.</summary>
 internal sealed class LeaderConnection(ClusterClient client, string topic, Connection connection) : IDisposable
 {
+    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100); // The default of Kafka's clients.
+
     /// <summary>Why it has had to connect again.</summary>
     public List<string> Failures { get; } = [];
 
@@ -24,10 +26,11 @@ internal sealed class LeaderConnection(ClusterClient client, string topic, Conne
         {
             await work(connection);
         }
-        catch (RetryException failure) when (Failures.Count < 100)
+        catch (RetryException failure) when (Failures.Count * RetryPause < Eventually.Timeout)
         {
             Failures.Add(failure.Message);
             connection.Dispose();
+            await Task.Delay(RetryPause);
             connection = await Eventually.SucceedsAsync(async () => await OpenAsync((await client.LeaderAsync(topic, 0)).Address));
             await RunAsync(work);
         }

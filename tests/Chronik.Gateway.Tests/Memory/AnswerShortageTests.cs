@@ -102,6 +102,38 @@ public sealed class AnswerShortageTests
     }
 
     [Fact]
+    public async Task The_batches_of_a_client_that_has_left_are_appended_behind_a_request_that_waits()
+    {
+        await using GatewayHost host = await GatewayHost.StartAsync(Small);
+        host.Node.CreateTopic("t");
+        using KafkaClient client = await host.ConnectAsync();
+        using (new Shortage(host, freeBytes: 0))
+        {
+            await client.SendAsync(new MetadataRequest(), 12);
+            await client.SendAsync(KafkaClient.Produce("t", KafkaClient.Batch("last"), acks: 0), 9, expectsAnswer: false);
+            client.Socket.Shutdown(System.Net.Sockets.SocketShutdown.Send);
+            await Eventually.TrueAsync(() => host.Services.AnswerMemory.HasWaiters);
+        }
+
+        await Eventually.TrueAsync(() => host.Node.Appends == 1);
+    }
+
+    [Fact]
+    public async Task A_long_name_is_neither_repeated_for_each_partition_nor_kept_in_a_session()
+    {
+        await using GatewayHost host = await GatewayHost.StartAsync(new GatewayLimits { SessionMemory = 10_000 });
+        using KafkaClient client = await host.ConnectAsync();
+        string name = new('x', 30_000);
+        ElectLeadersRequest elect = new() { TopicPartitions = [new() { Topic = name, Partitions = [0, 1] }] };
+        Assert.Equal((short)KafkaError.InvalidTopicException, (await client.CallAsync(elect, 2)).ErrorCode);
+        AlterPartitionReassignmentsRequest move = new() { Topics = [new() { Name = name, Partitions = [new()] }] };
+        Assert.Equal((short)KafkaError.InvalidTopicException, (await client.CallAsync(move, 0)).ErrorCode);
+        FetchRequest open = KafkaClient.Fetch(name, 0);
+        open.SessionEpoch = 0;
+        Assert.Equal(0, (await client.CallAsync(open, 12)).SessionId);
+    }
+
+    [Fact]
     public async Task A_long_answer_waits_for_memory_and_is_whole()
     {
         await using GatewayHost host = await GatewayHost.StartAsync(Small);

@@ -62,6 +62,22 @@ public sealed class ShareTests
     }
 
     [Fact]
+    public void A_lock_lasts_while_its_member_reads_the_response()
+    {
+        PendingResponse response = new();
+        _locks.Acquire(One, [new(At(0), At(1), HasRecords: true)], maxRecords: 1, isExact: true, nowMs: 0, order: null, response);
+        for (int period = 1; period <= 3; period++)
+        {
+            response.Progress++;
+            _locks.Expire(period * _locks.Terms.LockMs);
+            Assert.Equal(One, _locks.At(At(0)).Holder);
+        }
+
+        _locks.Expire(4 * _locks.Terms.LockMs);
+        Assert.Equal((true, 0), (_locks.At(At(0)).IsFree, _locks.At(At(0)).Deliveries));
+    }
+
+    [Fact]
     public void Entries_and_checkpoints_keep_the_state()
     {
         ShareRange[] ranges = [new(At(3), At(5), 2, false), new(At(7), At(9), 0, true)];

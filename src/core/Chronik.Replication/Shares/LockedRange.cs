@@ -24,6 +24,9 @@ internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next)
     /// <summary>Carries the records to their holder; null if the holder has answered for them.</summary>
     public PendingResponse? Response { get; init; }
 
+    /// <summary>The progress of <see cref="Response"/> when the lock began, or was last extended.</summary>
+    public long SeenProgress { get; init; }
+
     /// <summary>When the holder's lock ends; without a holder, when the pause does. 0 for neither.</summary>
     public long LockedUntilMs { get; init; }
 
@@ -101,5 +104,5 @@ internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next)
     }
 
     private LockedRange Unlock(ShareTerms terms, long? failedAtMs) =>
-        Pause(terms, failedAtMs) with { Holder = null, Response = null, IsUnwritten = true };
+        Pause(terms, failedAtMs) with { Holder = null, Response = null, SeenProgress = 0, IsUnwritten = true };
 }

@@ -10,6 +10,9 @@ internal sealed class PendingResponse
 
     public bool IsSent => _isSent;
 
+    /// <summary>Changes as long as the member reads the response.</summary>
+    public long Progress { get; set; }
+
     /// <summary>The last byte has left the broker's process.</summary>
     public void MarkSent() => _isSent = true;
 }

@@ -189,6 +189,10 @@ internal sealed class RecordLocks
     public void Expire(long nowMs) => Change(part =>
     {
         if (part.LockedUntilMs > nowMs) return part;
+
+        // On a slow link, the member could otherwise never answer in time.
+        if (part.Response is { IsSent: false, Progress: var progress } && progress != part.SeenProgress)
+            return part with { LockedUntilMs = nowMs + Terms.LockMs, SeenProgress = progress };
         return part.Holder is null ? part with { LockedUntilMs = 0 } : part.TakeBack(Terms, nowMs);
     });
 

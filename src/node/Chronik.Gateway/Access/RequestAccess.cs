@@ -13,7 +13,7 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
     where TResponse : class, IResponseMessage
 {
     private List<Action<TResponse>>? _answerChanges;
-    private List<object>? _denied;
+    private HashSet<object>? _denied;
 
     public short Version => version;
 
@@ -123,10 +123,10 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
     }
 
     /// <summary>Marks an item of the request that the client may not use.</summary>
-    public void Deny(object item) => (_denied ??= []).Add(item);
+    public void Deny(object item) => (_denied ??= new(ReferenceEqualityComparer.Instance)).Add(item);
 
     /// <summary>Whether an item was marked.</summary>
-    public bool IsDenied(object item) => _denied is not null && _denied.Exists(denied => ReferenceEquals(denied, item));
+    public bool IsDenied(object item) => _denied?.Contains(item) == true;
 
     /// <summary>Registers a change that <see cref="ApplyAmendments"/> applies to the answer before the client gets it.</summary>
     public void AmendAnswer(Action<TResponse> change)

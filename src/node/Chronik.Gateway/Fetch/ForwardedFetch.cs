@@ -1,5 +1,6 @@
 using Chronik.Gateway.Forwarding;
 using Chronik.Gateway.Lookups;
+using Chronik.Gateway.Memory;
 using Chronik.Gateway.Network;
 using Chronik.Gateway.Sessions;
 using Chronik.Model;
@@ -21,6 +22,9 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
     private readonly bool _forwards = operation.Services.Settings.Forward && !Forwarder.IsForwarded(operation.Request.ClientId);
     private Dictionary<NodeId, List<int>>? _toForward; // Indexes in Items, by leader, for the current read.
     private LeaderResult?[]? _results; // By index in Items.
+    private readonly Lock _lock = new();
+    private Task<bool>? _turn; // For the memory of the first answer.
+    private long _answerBytes;
     private int _answeredPartitions;
 
     /// <summary>Partitions without an answer.</summary>
@@ -80,6 +84,7 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
         TimeSpan left = TimeSpan.FromMilliseconds(Math.Max(0, Body.MaxWaitMs)) - Services.Time.GetElapsedTime(operation.StartedAt);
         if (left > Services.Limits.FollowerFetchWait) left = Services.Limits.FollowerFetchWait;
         bool oneLeaderHasAll = byLeader.Count == 1 && byLeader.First().Value.Count == Items.Count;
+        MemoryLease memory = Request.ForwardedMemory;
         foreach ((NodeId leader, List<int> indexes) in byLeader)
         {
             foreach (int index in indexes) _results[index] = new LeaderResult();
@@ -92,10 +97,19 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
                 Complete(results, answer);
                 operation.Wake();
             })
-            { Memory = Request.NewForwardedMemory() };
+            { Reserve = bytes => ReserveAsync(memory, bytes) };
             if (Request.Connection.Forwarder.LinkTo(leader) is { } link) link.Send(call);
             else call.Answered(null);
         }
+    }
+
+    // Only the first answer waits. Otherwise first answers could fill the memory, and each wait for its second one. On any thread.
+    private async Task<bool> ReserveAsync(MemoryLease memory, int bytes)
+    {
+        lock (_lock) _turn ??= memory.GrowToAsync(bytes);
+        if (!await _turn.ConfigureAwait(false)) return false;
+        lock (_lock) memory.Resize(_answerBytes += bytes);
+        return true;
     }
 
     private FetchRequest RequestFor(List<int> indexes, TimeSpan wait)

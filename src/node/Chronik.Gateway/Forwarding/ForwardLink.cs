@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using System.Threading.Channels;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Lookups;
-using Chronik.Gateway.Memory;
 using Chronik.Protocol;
 using Chronik.Protocol.Clients;
 
@@ -189,7 +188,7 @@ internal sealed class ForwardLink : IDisposable
                 throw new IOException($"a response cannot have {length} bytes");
             ForwardedCall call;
             lock (_inFlight) call = _inFlight.Peek();
-            if (call.Memory is { } memory && !await memory.GrowToAsync(length).WaitAsync(_closing.Token).ConfigureAwait(false)) return;
+            if (call.Reserve is { } reserve && !await reserve(length).WaitAsync(_closing.Token).ConfigureAwait(false)) return;
             byte[] frame = new byte[length];
             await ReceiveExactlyAsync(frame).ConfigureAwait(false);
             lock (_inFlight) _inFlight.Dequeue();
@@ -261,8 +260,8 @@ internal sealed record ForwardedCall(
     /// <summary>The result of a call without an answer (acks=0), once it was sent.</summary>
     public static readonly ForwardedAnswer NoAnswer = new(Response: null);
 
-    /// <summary>Gets the size of the answer before that is read; null for an answer that the client's request has counted.</summary>
-    public MemoryLease? Memory { get; init; }
+    /// <summary>Waits for memory before the answer is read; null for an answer that the client's request has counted.</summary>
+    public Func<int, Task<bool>>? Reserve { get; init; }
 
     /// <summary>As a <see cref="Stopwatch"/> timestamp.</summary>
     public long SentAt { get; set; }

@@ -21,6 +21,9 @@ internal sealed class AlterPartitionReassignmentsHandler(GatewayServices service
     protected override async ValueTask<AlterPartitionReassignmentsResponse> HandleAsync(
         AlterPartitionReassignmentsRequest body, Request request)
     {
+        // The command and its results would repeat the name for each partition.
+        if (body.Topics.Exists(topic => topic.Name.Length > TopicNames.MaxLength))
+            return Answer(body, [], KafkaError.InvalidTopicException, $"A topic's name has at most {TopicNames.MaxLength} characters.");
         List<Reassignment> items =
         [
             .. body.Topics.SelectMany(topic => topic.Partitions.Select(

@@ -32,9 +32,10 @@ internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
             .. body.Upsertions.Select(Read),
         ];
         AlterUserScramCredentialsResponse response = new();
+        ILookup<string, CredentialChange> byUser = changes.ToLookup(change => change.User.Name);
         foreach (UserResult result in await SubmitAsync(changes, request.Connection).ConfigureAwait(false))
         {
-            CredentialChange change = changes.First(item => item.User.Name == result.User);
+            CredentialChange change = byUser[result.User].First();
             UserResult answer = result;
             bool isPasswordSet = result.Error == KafkaError.None && change.Credential is not null;
             if (isPasswordSet) answer = await EndFirstPasswordAsync(change.User, request.Connection).ConfigureAwait(false) ?? result;
@@ -83,9 +84,10 @@ internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
         IReadOnlyList<ItemResult> results =
             await Services.Node.SubmitAsync(new AlterCredentials(changes), Services.Limits.AdminTimeout).ConfigureAwait(false);
         UserResult[] users = [.. results.Cast<UserResult>()];
+        ILookup<string, CredentialChange> byUser = changes.ToLookup(change => change.User.Name);
         foreach (UserResult result in users.Where(item => item.Error == KafkaError.None))
         {
-            CredentialChange change = changes.First(item => item.User.Name == result.User);
+            CredentialChange change = byUser[result.User].First();
             string what = $"{Scram.NameOf(change.User.Mechanism)} password of user {result.User}";
             Services.Audit.Changed(connection.Client, $"{(change.Credential is null ? "deleted" : "set")} the {what}");
         }

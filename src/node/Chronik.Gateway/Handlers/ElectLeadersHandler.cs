@@ -25,6 +25,9 @@ internal sealed class ElectLeadersHandler(GatewayServices services)
 
     protected override async ValueTask<ElectLeadersResponse> HandleAsync(ElectLeadersRequest body, Request request)
     {
+        // The message for each partition would repeat the name.
+        if (body.TopicPartitions?.Exists(topic => topic.Topic.Length > TopicNames.MaxLength) == true)
+            return Failure(body, request, KafkaError.InvalidTopicException);
         List<(string Topic, int Partition)> asked = Asked(body);
         ItemResult[] results = body.ElectionType switch
         {

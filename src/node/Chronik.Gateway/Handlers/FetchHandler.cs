@@ -55,6 +55,12 @@ internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandle
             }
         }
 
+        if (session is not null && !session.TryReserve())
+        {
+            Services.Sessions.Close(session.Id);
+            session = null;
+        }
+
         new FetchOperation(Services, body, request, new FetchScope(items, session, IsIncremental: false), access).Start();
     }
 

@@ -2,6 +2,7 @@ using Chronik.Gateway.Network;
 using Chronik.Groups;
 using Chronik.Model;
 using Chronik.Protocol;
+using Chronik.Security;
 
 namespace Chronik.Gateway.Handlers;
 
@@ -30,5 +31,8 @@ internal abstract class GroupHandler<TRequest, TResponse>(GatewayServices servic
         return (TResponse)(response ?? GroupResponses.Error(body, request.Version, KafkaError.NotCoordinator));
     }
 
-    protected virtual RequestOrigin OriginOf(Request request) => new(request.ClientId, request.Connection.ClientHost);
+    protected virtual RequestOrigin OriginOf(Request request) => new(request.ClientId, request.Connection.ClientHost)
+    {
+        User = request.Connection.Principal == Principal.Anonymous ? null : request.Connection.Principal.Text,
+    };
 }

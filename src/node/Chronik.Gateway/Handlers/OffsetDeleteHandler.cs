@@ -39,7 +39,7 @@ internal sealed class OffsetDeleteHandler(GatewayServices services)
                 });
             }
 
-            topic.Partitions.RemoveAll(unknown.Contains);
+            topic.Partitions.RemoveAll(unknown.ToHashSet().Contains);
         }
 
         body.Topics.RemoveAll(topic => topic.Partitions.Count == 0);

@@ -45,7 +45,7 @@ internal sealed class ShareFetchHandler(GatewayServices services)
             return new(Refused(KafkaError.InvalidRequest, limit));
         }
 
-        if (!session.TryReserve())
+        if (!Services.ShareSessions.TryReserve(session))
         {
             Services.ShareSessions.Close(request.Connection.Id);
             string limit = $"The share sessions of this broker have used up their {Services.Limits.SessionMemory} bytes, 1/16 of its heap.";
@@ -109,6 +109,7 @@ internal sealed class ShareFetchHandler(GatewayServices services)
     {
         ShareFetchResponse response = new() { AcquisitionLockTimeoutMs = config.LockMs, KeepsLocks = session.Member.KeepsLocks };
         Dictionary<PartitionId, ShareFetchResponse.PartitionData> byPartition = [];
+        Dictionary<Guid, ShareFetchResponse.ShareFetchableTopicResponse> byTopic = [];
         SharePartitions partitions = new(Services, request, session);
         List<(PartitionId PartitionId, Task<KafkaError> Result)> acknowledging =
             [.. acknowledged.Select(entry => (entry.Key, partitions.AcknowledgeAsync(entry.Key, entry.Value, config)))];
@@ -147,10 +148,10 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         {
             if (byPartition.TryGetValue(partitionId, out ShareFetchResponse.PartitionData? data)) return data;
             Guid topicId = partitionId.Topic.Value;
-            ShareFetchResponse.ShareFetchableTopicResponse? topic = response.Responses.Find(entry => entry.TopicId == topicId);
-            if (topic is null)
+            if (!byTopic.TryGetValue(topicId, out ShareFetchResponse.ShareFetchableTopicResponse? topic))
             {
                 topic = new() { TopicId = topicId };
+                byTopic.Add(topicId, topic);
                 response.Responses.Add(topic);
             }
 

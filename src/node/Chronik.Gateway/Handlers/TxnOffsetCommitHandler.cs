@@ -72,7 +72,7 @@ internal sealed class TxnOffsetCommitHandler(GatewayServices services)
             List<TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition> unknown =
                 topic.Partitions.FindAll(partition => (uint)partition.PartitionIndex >= (uint)count);
             if (unknown.Count == 0) continue;
-            topic.Partitions.RemoveAll(unknown.Contains);
+            topic.Partitions.RemoveAll(unknown.ToHashSet().Contains);
             refused.Add(Refused(topic.Name, unknown, KafkaError.UnknownTopicOrPartition));
         }
 

@@ -41,7 +41,7 @@ internal sealed class Request : IDeadLetterSuppression
     private bool _isNotified;
     private long _decodedBytes;
     private KafkaError? _error;
-    private List<MemoryLease>? _forwardedMemory;
+    private MemoryLease? _forwardedMemory;
 
     /// <summary>Takes over the reader's reference to the frame.</summary>
     public Request(KafkaConnection connection, PooledBuffer frame, MemoryLease lease, int size)
@@ -97,6 +97,9 @@ internal sealed class Request : IDeadLetterSuppression
     public long HeldBytes => _frameMemory.Bytes;
 
     public MemoryLease AnswerMemory { get; private set; }
+
+    /// <summary>Memory for the answers of other nodes, until the response is encoded. First use it on the connection's thread.</summary>
+    public MemoryLease ForwardedMemory => _forwardedMemory ??= Connection.Services.AnswerMemory.NewLease();
 
     /// <summary>When the request got its answer memory, by <see cref="GatewayServices.Time"/>; null while it waits.</summary>
     public long? StartedAt { get; private set; }
@@ -159,14 +162,6 @@ internal sealed class Request : IDeadLetterSuppression
 
     /// <summary>Counts the real size of an answer in place of what was reserved for it.</summary>
     public void KeepMemory(long answerBytes) => AnswerMemory.Resize(_decodedBytes + answerBytes);
-
-    /// <summary>Memory for another node's answer, until the response is encoded. On the connection's thread.</summary>
-    public MemoryLease NewForwardedMemory()
-    {
-        MemoryLease lease = Connection.Services.AnswerMemory.NewLease();
-        (_forwardedMemory ??= []).Add(lease);
-        return lease;
-    }
 
     /// <summary>The part of the frame that holds the batches of a decoded field; empty when the field is absent.</summary>
     public BufferSlice SliceOf(Records? records)
@@ -265,7 +260,7 @@ internal sealed class Request : IDeadLetterSuppression
         _error = Error;
         Response = null;
         AnswerMemory.Resize(OwnBytes + _writer.Capacity + recordBytes + bufferBytes);
-        ReturnForwardedMemory();
+        _forwardedMemory?.Dispose();
     }
 
     /// <summary>Call when the response was sent, or never will be.</summary>
@@ -279,14 +274,11 @@ internal sealed class Request : IDeadLetterSuppression
         ReturnAnswerMemory();
     }
 
-    /// <summary>
-    /// Gives the memory back also while the response is still being made: no client will read it. Idempotent; for
-    /// the connection actor only.
-    /// </summary>
-    public void ReturnAnswerMemory()
+    /// <summary>No client will read the response. A handler may still use the decoded message, so that now counts with the frame.</summary>
+    public void Abandon()
     {
-        AnswerMemory.Dispose();
-        ReturnForwardedMemory();
+        _frameMemory.Resize(_frameMemory.Bytes + _decodedBytes);
+        ReturnAnswerMemory();
     }
 
     /// <summary>Logs an answer that ends a producer or a group member. Call before the answer is sent, from any thread.</summary>
@@ -312,10 +304,10 @@ internal sealed class Request : IDeadLetterSuppression
         return false;
     }
 
-    private void ReturnForwardedMemory()
+    private void ReturnAnswerMemory()
     {
-        foreach (MemoryLease lease in CollectionsMarshal.AsSpan(_forwardedMemory)) lease.Dispose();
-        _forwardedMemory = null;
+        AnswerMemory.Dispose();
+        _forwardedMemory?.Dispose();
     }
 
     private void Finish()

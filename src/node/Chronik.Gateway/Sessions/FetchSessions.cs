@@ -39,6 +39,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds, MemoryLease memory
 
     private readonly Dictionary<FetchKey, LinkedListNode<FetchItem>> _byKey = [];
     private readonly LinkedList<FetchItem> _order = new();
+    private long _bytes;
 
     public Lock Gate { get; } = new();
 
@@ -62,19 +63,22 @@ internal sealed class FetchSession(int id, bool usesTopicIds, MemoryLease memory
     public IEnumerable<FetchItem> Items => _order;
 
     /// <summary>False if the node has no memory for the session's partitions.</summary>
-    public bool TryReserve() => memory.TryGrowTo((long)Count * BytesPerPartition);
+    public bool TryReserve() => memory.TryGrowTo(_bytes);
 
     public FetchItem Upsert(FetchKey key)
     {
         if (_byKey.TryGetValue(key, out LinkedListNode<FetchItem>? node)) return node.Value;
         FetchItem item = new(key);
         _byKey.Add(key, _order.AddLast(item));
+        _bytes += BytesOf(key);
         return item;
     }
 
     public void Forget(FetchKey key)
     {
-        if (_byKey.Remove(key, out LinkedListNode<FetchItem>? node)) _order.Remove(node);
+        if (!_byKey.Remove(key, out LinkedListNode<FetchItem>? node)) return;
+        _order.Remove(node);
+        _bytes -= BytesOf(key);
     }
 
     /// <summary>Moves a partition that had data behind the others.</summary>
@@ -87,6 +91,8 @@ internal sealed class FetchSession(int id, bool usesTopicIds, MemoryLease memory
 
     /// <summary>Wraps to 1, because epoch 0 opens a session.</summary>
     public void AdvanceEpoch() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
+
+    private static int BytesOf(FetchKey key) => BytesPerPartition + (key.Name.Length * sizeof(char));
 }
 
 /// <summary>

@@ -8,8 +8,6 @@ namespace Chronik.Gateway.Sessions;
 /// <summary>A share session (KIP-932): the partitions that a member reads on one connection, so that it sends only changes.</summary>
 internal sealed class ShareSession(string groupId, ShareMember member, MemoryLease memory)
 {
-    private const int BytesPerPartition = 128;
-
     private readonly Dictionary<PartitionId, LinkedListNode<PartitionId>> _nodes = [];
     private readonly LinkedList<PartitionId> _partitions = [];
     private readonly HashSet<Partition> _acquiredFrom = []; // Lock this set to use it or _ending.
@@ -27,8 +25,8 @@ internal sealed class ShareSession(string groupId, ShareMember member, MemoryLea
 
     public bool Contains(PartitionId partition) => _nodes.ContainsKey(partition);
 
-    /// <summary>False if the node has no memory for the session's partitions.</summary>
-    public bool TryReserve() => memory.TryGrowTo((long)_partitions.Count * BytesPerPartition);
+    /// <summary>The memory that the session has, for <see cref="ShareSessions"/>.</summary>
+    public MemoryLease Memory => memory;
 
     public void Add(PartitionId partition)
     {

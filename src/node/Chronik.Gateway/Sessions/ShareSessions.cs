@@ -11,6 +11,8 @@ internal sealed class ShareSessions(GatewayLimits limits)
     public const int FinalEpoch = -1;
     public const int InitialEpoch = 0;
 
+    private const int BytesPerPartition = 128;
+
     private readonly ConcurrentDictionary<long, ShareSession> _byConnection = new();
     private readonly MemoryBudget _memory = new(limits.SessionMemory, reserve: 0);
     private int _count;
@@ -28,6 +30,14 @@ internal sealed class ShareSessions(GatewayLimits limits)
         if (epoch != known!.NextEpoch) return (null, KafkaError.InvalidShareSessionEpoch);
         known.AdvanceEpoch();
         return (known, KafkaError.None);
+    }
+
+    /// <summary>Takes memory for a session's partitions. The last quarter is for known sessions, which may hold records.</summary>
+    public bool TryReserve(ShareSession session)
+    {
+        long bytes = (long)session.Partitions.Count * BytesPerPartition;
+        bool isNew = session.Memory.Bytes == 0;
+        return (!isNew || _memory.InUse + bytes <= _memory.Limit / 4 * 3) && session.Memory.TryGrowTo(bytes);
     }
 
     /// <summary>Ends the session of a connection, if it has one. The connection may end at the same time.</summary>

@@ -1,7 +1,9 @@
+using Chronik.Gateway.Network;
+
 namespace Chronik.Gateway.Shares;
 
 /// <summary>Delays an answer. Disposing it ends the delay, so a connection that ends leaves no timer behind.</summary>
-internal sealed class ResponseDelay : IDisposable
+internal sealed class ResponseDelay : ILongPoll, IDisposable
 {
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ITimer _timer;
@@ -10,6 +12,8 @@ internal sealed class ResponseDelay : IDisposable
         _timer = time.CreateTimer(_ => _ended.TrySetResult(), null, length, Timeout.InfiniteTimeSpan);
 
     public Task Completion => _ended.Task;
+
+    public void StopPolling() => Dispose();
 
     public void Dispose()
     {
