@@ -225,12 +225,13 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
     private void GiveUpAnswerMemory()
     {
         GatewayServices services = _connection.Services;
+        TimeSpan limit = services.Limits.RequestMemoryPatience;
         if (_sender.InFlight)
         {
             long sends = _sender.CompletedSends;
             if (_lastProgress?.Sends != sends) _lastProgress = (sends, services.Time.GetTimestamp());
-            if (services.Time.GetElapsedTime(_lastProgress.Value.At) < services.Limits.AnswerMemoryGrace) return;
-            Log.NotReading(services.Log, _connection.Remote, services.Limits.AnswerMemoryGrace, services.Limits.MaxAnswerMemory);
+            if (services.Time.GetElapsedTime(_lastProgress.Value.At) < limit) return;
+            Log.NotReading(services.Log, _connection.Remote, limit, services.Limits.MaxAnswerMemory);
             Close("the client does not read while memory is short");
         }
         else if (_running.TryPeek(out Request? first) && first is { IsDone: false, AnswerMemory.IsWaiting: false, StartedAt: { } since })
@@ -240,7 +241,6 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
 
             // A client decides how long a rebalance takes, and these requests have no early answer.
             bool isLargeJoin = first is { Api: ApiKey.JoinGroup or ApiKey.SyncGroup, AnswerMemory.Bytes: > SmallRequestBytes };
-            TimeSpan limit = services.Limits.RequestMemoryPatience;
             if (!isLargeJoin || held <= limit) return;
             Log.LongJoin(services.Log, _connection.Remote, first.Api, limit, services.Limits.MaxAnswerMemory);
             Close("a large request waits for a rebalance while memory is short");

@@ -34,7 +34,12 @@ public sealed class FloodTests(ITestOutputHelper output)
     private static async Task<TestCluster> StartAsync(int nodes)
     {
         TestCluster cluster = new(nodes);
-        foreach (NodeProcess node in cluster.Nodes) node.Variables["DOTNET_GCHeapHardLimit"] = $"{HeapBytes:x}";
+        foreach (NodeProcess node in cluster.Nodes)
+        {
+            node.Variables["DOTNET_GCHeapHardLimit"] = $"{HeapBytes:x}";
+            node.Variables["DOTNET_TC_CallCounting"] = "1"; // As in production. Code that is never optimized would set the pace.
+        }
+
         await cluster.StartAllAsync();
         return cluster;
     }

@@ -14,7 +14,8 @@ internal sealed class LeaderConnection(ClusterClient client, string topic, Conne
     /// <exception cref="RetryException">The node has refused the connection.</exception>
     public static async Task<Connection> OpenAsync(Address address)
     {
-        Connection opened = await Connection.OpenAsync(address);
+        // The clients share the node's kernel. Their buffers would use up its memory for TCP, and it would drop packets.
+        Connection opened = await Connection.OpenAsync(address, bufferBytes: 64 << 10);
         opened.Timeout = Eventually.Timeout;
         await opened.CallAsync(new ApiVersionsRequest(), 0);
         return opened;

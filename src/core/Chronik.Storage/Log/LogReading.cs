@@ -48,10 +48,10 @@ public static class LogReading
     /// </summary>
     /// <exception cref="StorageException">The first batch cannot be read, or a batch on the way to it is damaged.</exception>
     public static BufferSlice ReadBatches(this PartitionLog log, KafkaOffset from, KafkaOffset limit, int maxBytes) =>
-        log.ReadBatches(from, limit, maxBytes, static _ => true);
+        log.ReserveAndReadBatches(from, limit, maxBytes, static _ => true);
 
-    /// <param name="tryReserve">Gets the size of the batches before they are read. If it refuses, the result is empty.</param>
-    internal static BufferSlice ReadBatches(
+    /// <summary>Like <see cref="ReadBatches"/>, but first passes the size to <c>tryReserve</c>. Empty if that refuses.</summary>
+    internal static BufferSlice ReserveAndReadBatches(
         this PartitionLog log, KafkaOffset from, KafkaOffset limit, int maxBytes, Func<int, bool> tryReserve)
     {
         using FileRecords? records = log.ReadUnchecked(from, limit, maxBytes, atLeastOneBatch: true);

@@ -34,7 +34,7 @@ internal sealed class FetchMemory(MemoryLease lease, int spareBytes = 0)
 
     public void Retry() => _refusedBytes = 0;
 
-    /// <summary>Gives back what was reserved but not kept, and waits for no more.</summary>
+    /// <summary>Returns the memory that no records use, and ends a wait for more.</summary>
     public void Trim()
     {
         lease.CancelWait();

@@ -4,7 +4,6 @@ using System.Runtime.InteropServices;
 using Akka.Event;
 using Chronik.Gateway.Clients;
 using Chronik.Gateway.FatalAnswers;
-using Chronik.Gateway.Handlers;
 using Chronik.Gateway.Memory;
 using Chronik.Model;
 using Chronik.Protocol;
@@ -160,7 +159,7 @@ internal sealed class Request : IDeadLetterSuppression
         if (!await AnswerMemory.GrowToAsync(_decodedBytes + answerBytes).ConfigureAwait(false)) throw new OperationCanceledException();
     }
 
-    /// <summary>Counts the real size of an answer in place of what was reserved for it.</summary>
+    /// <summary>Replaces the reservation for the answer with its real size.</summary>
     public void KeepMemory(long answerBytes) => AnswerMemory.Resize(_decodedBytes + answerBytes);
 
     /// <summary>The part of the frame that holds the batches of a decoded field; empty when the field is absent.</summary>

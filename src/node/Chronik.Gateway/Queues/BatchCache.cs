@@ -106,7 +106,7 @@ internal sealed class BatchCache(Partition partition, MemoryAccount memory)
     {
         try
         {
-            return log.ReadBatches(found.Next, limit, BytesToRead(found), found.TryReserve);
+            return log.ReserveAndReadBatches(found.Next, limit, BytesToRead(found), found.TryReserve);
         }
         catch (StorageException damage) when (damage.IsDamage)
         {

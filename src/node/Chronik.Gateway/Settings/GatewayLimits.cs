@@ -42,7 +42,8 @@ public sealed record GatewayLimits
 
     /// <summary>
     /// While requests wait for request memory, a connection whose request has been arriving for longer than this is closed: it holds memory
-    /// that others need. Fixed.
+    /// that others need. So is one whose client has read nothing for this long, while requests wait for answer memory. A shorter time would
+    /// hit clients that read, because TCP may pause for over 10 s on a crowded link. Fixed.
     /// </summary>
     public TimeSpan RequestMemoryPatience { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -57,9 +58,6 @@ public sealed record GatewayLimits
     /// answer with less. Fixed.
     /// </summary>
     public long MaxAnswerMemory { get; init; } = 256L << 20;
-
-    /// <summary>While requests wait for answer memory, a connection whose client has read nothing for this long is closed. Fixed.</summary>
-    public TimeSpan AnswerMemoryGrace { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Memory for the connections, without their requests. It may allow fewer than <see cref="MaxConnections"/>.</summary>
     internal long ConnectionMemory { get; init; } = Heap / 4;

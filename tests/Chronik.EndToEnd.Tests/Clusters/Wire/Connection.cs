@@ -31,9 +31,11 @@ internal sealed class Connection : IDisposable
     /// <summary>For sending a request, and for its answer.</summary>
     public TimeSpan Timeout { get; set; } = RequestTimeout;
 
-    public static async Task<Connection> OpenAsync(Address address)
+    /// <param name="bufferBytes">The size of the socket's buffers; null lets the system choose.</param>
+    public static async Task<Connection> OpenAsync(Address address, int? bufferBytes = null)
     {
         Connection connection = new(address);
+        if (bufferBytes is { } bytes) connection._socket.SendBufferSize = connection._socket.ReceiveBufferSize = bytes;
         try
         {
             using CancellationTokenSource timeout = new(RequestTimeout);

@@ -1,7 +1,6 @@
-using Chronik.Gateway.Network;
 using Chronik.Protocol;
 
-namespace Chronik.Gateway.Handlers;
+namespace Chronik.Gateway.Network;
 
 /// <summary>An answer would need more than <see cref="GatewayLimits.LargestAnswerBytes"/>.</summary>
 internal sealed class AnswerTooLargeException(GatewayLimits limits) : Exception(
@@ -14,7 +13,7 @@ internal sealed class AnswerTooLargeException(GatewayLimits limits) : Exception(
 /// <param name="memoryPerByte">Memory for each encoded byte: the byte itself, and its part of the item's objects.</param>
 internal sealed class LongAnswer(Request request, double memoryPerByte = 4)
 {
-    private const int StepBytes = 256 << 10;
+    private const int StepBytes = 64 << 10;
 
     private long _stepEnd = StepBytes;
     private long _encodedBytes;

@@ -1,10 +1,9 @@
-using Chronik.Gateway.Network;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 
-namespace Chronik.Gateway.Handlers;
+namespace Chronik.Gateway.Network;
 
 /// <summary>
 /// The memory that a request reserves before it starts, for the part of its answer that grows with the cluster. The part that grows with
