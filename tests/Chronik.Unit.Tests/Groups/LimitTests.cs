@@ -52,6 +52,7 @@ public class LimitTests
         rig.Restart();
         Assert.Contains("; those of the prefix '", rig.Refusal(rig.Ask(CommitOf(1, group: Name(groups)), 9)));
         Assert.Equal(KafkaError.None, rig.Commit(CommitOf(1, group: "report-daily-1")));
+        Assert.Equal(KafkaError.None, rig.Commit(CommitOf(1, group: "s3-sink")));
         Assert.Equal(KafkaError.MemberIdRequired, rig.Join(out _, JoinOf(group: "billing")));
         Assert.Equal(KafkaError.None, new ConsumerClient(rig, "member", group: "shipping").Beat());
         Assert.Equal(7, rig.Fetch(Name(0)));
