@@ -112,7 +112,7 @@ internal sealed class AppendValidator(
     }
 
     private bool IsNewProducer(in ProducerBatch batch) =>
-        batch is { IsIdempotent: true, FirstSequence: >= 0 } && !machine.Producers.Knows(batch.ProducerId);
+        batch is { IsIdempotent: true, FirstSequence: >= 0 } && !machine.Producers.KnowsSequence(batch);
 
     /// <summary>
     /// Clients give up a transaction after INVALID_TXN_STATE, so that error needs certainty. The gateway asks the coordinator only while
@@ -179,7 +179,8 @@ internal sealed class AppendValidator(
     private (KafkaError Error, string Message)? RefuseNewcomer(BatchAppend request, in ProducerBatch producer)
     {
         MemoryAccount memory = group.Node.ProducerMemory;
-        if (producer.IsMarker || request.IsDelivery || !IsNewProducer(producer) || memory.Admits(group.Name.Topic, 0)) return null;
+        bool needsMemory = IsNewProducer(producer) && !machine.Producers.Knows(producer.ProducerId);
+        if (producer.IsMarker || request.IsDelivery || !needsMemory || memory.Admits(group.Name.Topic, 0)) return null;
         string reason = $"the node's producers use {memory.Describe(PartitionLimits.ProducerMemoryKey)}, "
             + $"and new ones are refused from {MemoryAccount.NewPercent} %";
         _newcomers.Write("a producer", reason);

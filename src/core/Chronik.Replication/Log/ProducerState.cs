@@ -18,12 +18,16 @@ internal sealed class ProducerState
 
     private RecentBatches _batches;
     private int _appliedCount;
+    private short _firstMarkerEpoch = -1; // Set if the partition first heard of the producer through a marker. Not stored.
 
     public int Bytes => OwnBytes + _batches.Bytes;
 
     public short Epoch => _batches[^1].Epoch;
 
     public int LastSequence => _batches[^1].LastSequence;
+
+    /// <summary>False if only markers have come since the partition forgot the producer, which may then go on with any sequence.</summary>
+    public bool ExpectsSequence => LastSequence >= 0 || Epoch != _firstMarkerEpoch;
 
     public long LastTimestampMs => _batches[^1].TimestampMs;
 
@@ -72,6 +76,8 @@ internal sealed class ProducerState
 
     public void Append(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset)
     {
+        if (batch.IsMarker && _batches.Count == 0) _firstMarkerEpoch = batch.Epoch;
+
         // A marker has no sequence. Later records continue the sequence before the marker, or start at 0 in a new epoch.
         bool keepsSequence = batch.IsMarker && _batches.Count > 0 && _batches[^1].Epoch == batch.Epoch;
         int last = keepsSequence ? _batches[^1].LastSequence : batch.LastSequence;

@@ -81,6 +81,7 @@ internal sealed class ProducerStates(int maxProducers)
         if (!_producers.TryGetValue(batch.ProducerId, out ProducerState? known)) return SequenceVerdict.Append;
         if (batch.Epoch < known.Epoch) return SequenceVerdict.Fenced;
         if (batch.FirstSequence < 0) return SequenceVerdict.Append; // A coordinator's batch: it has no sequence, and is not repeated.
+        if (!known.ExpectsSequence && batch.Epoch == known.Epoch) return SequenceVerdict.Append;
         if (batch.Epoch > known.Epoch) return batch.FirstSequence == 0 ? SequenceVerdict.Append : SequenceVerdict.OutOfOrder;
         if (known.Find(batch.FirstSequence, batch.LastSequence, out original)) return SequenceVerdict.Duplicate;
         return batch.FirstSequence == SequenceAfter(known.LastSequence, 1) ? SequenceVerdict.Append : SequenceVerdict.OutOfOrder;
@@ -127,6 +128,10 @@ internal sealed class ProducerStates(int maxProducers)
         _producers.TryGetValue(producerId, out ProducerState? known) ? known.LastMarkerMs : -1;
 
     public bool Knows(long producerId) => _producers.ContainsKey(producerId);
+
+    /// <summary>False if the partition cannot know the batch's right sequence.</summary>
+    public bool KnowsSequence(in ProducerBatch batch) =>
+        _producers.TryGetValue(batch.ProducerId, out ProducerState? known) && (known.ExpectsSequence || batch.Epoch != known.Epoch);
 
     public void Record(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset, long decision = -1)
     {
