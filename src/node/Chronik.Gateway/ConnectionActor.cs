@@ -32,6 +32,9 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
 
     private static readonly TimeSpan ShortestPoll = TimeSpan.FromMilliseconds(500); // The default of Kafka's clients.
 
+    // The first sends of a response only fill the buffers of both sockets. They do not show that the client reads.
+    private static readonly TimeSpan BufferingTime = TimeSpan.FromSeconds(1);
+
     private readonly KafkaConnection _connection;
     private readonly ApiTable _apis;
     private readonly ResponseSender _sender;
@@ -42,7 +45,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
     private ITimer? _timer;
     private long _timerDue;
     private (long Sends, long At)? _lastProgress; // Of the sender, as the checks during a shortage have seen it.
-    private PendingResponse? _acquired; // Of the response that is being sent. A share fetch runs alone.
+    private (PendingResponse Response, long Since)? _acquired; // Of the response that is being sent. A share fetch runs alone.
     private int _unsentResponses;
     private bool _lastStartedRunsAlone;
     private bool _inputEnded;
@@ -81,7 +84,11 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
                     request.HasArrived = true;
                     _waiting.Enqueue(request);
                     break;
-                case Request or SendProgress: // A request comes again when it has memory, and when it is answered. Advance does the work.
+                case Request: // A request comes again when it has memory, and when it is answered. Advance, below, does the work.
+                    break;
+                case SendProgress:
+                    if (_acquired is var (response, since) && _connection.Services.Time.GetElapsedTime(since) > BufferingTime)
+                        response.Progress++;
                     break;
                 case TimerFired:
                     _timer?.Dispose();
@@ -274,7 +281,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
             }
 
             _sender.Enqueue(first);
-            _acquired = first.Acquired;
+            _acquired = first.Acquired is { } acquired ? (acquired, _connection.Services.Time.GetTimestamp()) : null;
             _unsentResponses++;
         }
 
@@ -282,7 +289,6 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
         {
             using RunningSteps.Step step = _connection.Services.Steps.Begin(this);
             _sender.Pump(_sent);
-            _acquired?.Progress = _sender.CompletedSends;
         }
         finally
         {

@@ -3,6 +3,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
+using Chronik.Replication;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Gateway.Tests;
@@ -232,6 +233,25 @@ public sealed class AnswerShortageTests
             Assert.Equal(delivery, ShareRig.DataOf(await rig.FetchAsync(member, waitMs: 600_000)).AcquiredRecords.Single().DeliveryCount);
             await member.CallAsync(new MetadataRequest(), 12); // It starts only after the fetch has counted as sent.
         }
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(2, true)]
+    public async Task Only_a_response_that_still_moves_after_the_sockets_have_filled_extends_its_locks(int pauseSeconds, bool hasProgress)
+    {
+        await using ShareRig rig = await ShareRig.StartAsync();
+        await rig.ProduceAsync(KafkaClient.Batch(new string('x', 30_000_000)));
+        KafkaClient member = await rig.ConnectAsync();
+        ShareFetchRequest fetch = new() { GroupId = "g", MemberId = "member", MaxRecords = 1 };
+        fetch.Topics.Add(new() { TopicId = rig.Partition.Id.Topic.Value, Partitions = [new()] });
+        await member.SendAsync(fetch, 2);
+        await member.ReceiveBytesAsync(sizeof(int));
+        rig.Time.Advance(TimeSpan.FromSeconds(pauseSeconds));
+        await member.ReceiveBytesAsync(30_000_000);
+        PendingResponse response = rig.Leader.Inputs.OfType<AcquireShares>().Single().Response!;
+        await Eventually.TrueAsync(() => response.IsSent);
+        Assert.Equal(hasProgress, response.Progress > 0);
     }
 
     private static DescribeConfigsRequest DescribeTopic(int times)

@@ -36,7 +36,9 @@ internal sealed class ShareRig : IAsyncDisposable
     {
         FakeTimeProvider time = new();
         GatewayHost host = await GatewayHost.StartAsync(new GatewayLimits { ShareBatchMemory = memory }, time: time, answered: answered);
-        SoleLeader leader = await SoleLeader.StartAsync(host, host.Node.Find(host.Node.CreateTopic("t").Id, 0)!, time);
+        Partition fake = host.Node.Find(host.Node.CreateTopic("t").Id, 0)!;
+        fake.Publish(fake.View with { Config = fake.View.Config with { MaxMessageBytes = 64 << 20 } });
+        SoleLeader leader = await SoleLeader.StartAsync(host, fake, time);
         CoordinatorOrder begin = new(
             "g", ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, error => Assert.Equal(KafkaError.None, error));
         leader.Step(replica => replica.HandleShareInput(begin));
