@@ -54,6 +54,6 @@ internal sealed class CoordinatorMemory(MemoryAccount? account, string content, 
 
     private string? WhyNoMore(string owner) => account?.Admits(owner, 0) == false
         ? $"the node's {content} use {account.Describe(key)}, and new ones are refused from {MemoryAccount.NewPercent} %; "
-            + $"those of {ClientText.Clean(owner)} use {account.UsedBy(owner)}"
+            + $"those of {ClientText.Clean(owner)} use {account.UsedBy(owner)}. Let that application reuse its ids, or raise the limit"
         : null;
 }
