@@ -78,8 +78,10 @@ public sealed class ReleasedBackupTests : IAsyncLifetime
         Assert.Matches("orders\t0\t2\t", await ChronikAsync("group describe readers"));
         if (release == Level5) return; // That release copied neither compacted topics nor users and positions.
 
-        // The tombstone of bert expires a day after the release's compaction.
-        Assert.Matches("^anna:3-30\ncarl:3-30\n(bert:\n)?dora:4\n$", await ChronikAsync("consume keyed -K :"));
+        // The tombstone of bert expires a day after the release's compaction. 0.6 had not compacted its copy that far.
+        const string Compacted = "carl:3-30\n(bert:\n)?";
+        string between = release == Level8 ? $"(bert:3-30\ncarl:3-30\nbert:\n|{Compacted})" : Compacted;
+        Assert.Matches($"^anna:3-30\n{between}dora:4\n$", await ChronikAsync("consume keyed -K :"));
         Assert.Equal("moved\n", await ChronikAsync("get people anna --history"));
         Assert.Equal("{\"goods\": \"tea\"}\n", await ChronikAsync("consume typed --value-format json"));
         Assert.Equal("soon\n", await ChronikAsync("consume due"));
