@@ -13,7 +13,7 @@ namespace Chronik.Gateway;
 /// <param name="openFiles">The process's limit of open files, for messages.</param>
 internal sealed class ConnectionLimits(GatewayServices services, Func<int>? files, int openFiles)
 {
-    // The objects and buffers of a connection that waits. Measured; its requests and answers have their own accounts.
+    // An estimate of the objects and buffers of a connection that waits. Its requests and answers have their own accounts.
     private const int PlainBytes = 16 << 10;
     private const int TlsBytes = 56 << 10;
 

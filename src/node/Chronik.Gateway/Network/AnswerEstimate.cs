@@ -14,7 +14,7 @@ namespace Chronik.Gateway.Network;
 /// </remarks>
 internal static class AnswerEstimate
 {
-    /// <summary>An element of a request or an answer: its object, its encoding, and its part of the handler's work. Measured.</summary>
+    /// <summary>An element of a request or an answer: its object, its encoding, and its part of the handler's work. Estimated.</summary>
     public const int BytesPerElement = 256;
 
     // All settings of a topic. An answer that waits halfway keeps memory from others, so this should seldom be too little.
