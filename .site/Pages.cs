@@ -10,7 +10,7 @@ internal sealed partial class Pages(string repository, string output)
 {
     private readonly HashSet<string> _copied = [];
 
-    public IEnumerable<string> Manual => FilesIn("docs").Where(file => file.EndsWith(".md", StringComparison.Ordinal) && !IsPointer(file));
+    public IEnumerable<string> Manual => FilesIn("docs").Where(file => file.EndsWith(".md", StringComparison.Ordinal));
 
     /// <summary>The name of a file's or folder's copy.</summary>
     public static string CopyOf(string path) => path switch
@@ -55,13 +55,11 @@ internal sealed partial class Pages(string repository, string output)
     {
         if (!link.Groups["path"].Success) return null;
         string path = new Uri(new Uri($"repository://root/{page}"), link.Groups["path"].Value).LocalPath[1..];
-        if (File.Exists(Path.Combine(repository, path))) return IsPointer(path) ? null : path;
+        if (File.Exists(Path.Combine(repository, path))) return path;
         if (!Directory.Exists(Path.Combine(repository, path))) return null;
         string folder = path is "" or [.., '/'] ? path : path + "/";
         return File.Exists(Path.Combine(repository, folder, "README.md")) ? folder + "README.md" : folder;
     }
-
-    private bool IsPointer(string file) => Read(file).StartsWith("Moved to ", StringComparison.Ordinal);
 
     // Only known kinds of files, because a sample that has run leaves its data in its folder.
     private string Listing(string folder) => Heading(folder) + string.Concat(

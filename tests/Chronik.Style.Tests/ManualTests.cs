@@ -15,9 +15,9 @@ public sealed partial class ManualTests
         IEnumerable<string> wrong =
             from page in Repository.Files(string.Empty, ".md")
             from target in LinksOf(page)
-            where !Exists(target) || IsPointer(target)
+            where !Exists(target)
             select $"{page}: {target}";
-        Repository.Empty(wrong, "Links to a missing page or heading, or to a pointer:");
+        Repository.Empty(wrong, "Links to a missing page or heading:");
     }
 
     [Fact]
@@ -27,24 +27,16 @@ public sealed partial class ManualTests
             from file in ((string[])["src", "hocon", "deploy", "samples"])
                 .SelectMany(folder => Repository.Files(folder, ".cs", ".csproj", ".conf", ".yaml", ".md"))
             from address in Address().Matches(Repository.Read(file))
-            where !Exists(address.Value) || IsPointer(address.Value)
+            where !Exists(address.Value)
             select $"{file}: {address.Value}";
-        Repository.Empty(wrong, "Addresses of a missing page or heading, or of a pointer:");
-    }
-
-    [Fact]
-    public void The_addresses_in_releases_still_lead_somewhere()
-    {
-        string[] addresses = [.. Repository.Lines("tests/Chronik.Style.Tests/released-addresses.txt").Where(line => line is not ['#', ..])];
-        Assert.NotEmpty(addresses);
-        Repository.Empty(addresses.Where(address => !Exists(address)), "A release names these. Leave a pointer:");
+        Repository.Empty(wrong, "Addresses of a missing page or heading:");
     }
 
     [Fact]
     public void The_index_names_every_page()
     {
         HashSet<string> named = [.. LinksOf("docs/README.md"), .. LinksOf("docs/decisions/README.md"), "docs/README.md"];
-        Repository.Empty(Repository.Files("docs", ".md").Where(page => !named.Contains(page) && !IsPointer(page)), "Not in the index:");
+        Repository.Empty(Repository.Files("docs", ".md").Where(page => !named.Contains(page)), "Not in the index:");
     }
 
     [Fact]
@@ -72,10 +64,6 @@ public sealed partial class ManualTests
             Repository.Exists(page) && Anchors(page).Contains(heading),
         var parts => Repository.Exists(parts[0]),
     };
-
-    private static bool IsPointer(string address) =>
-        address.Split('#')[0] is var page && page.EndsWith(".md", StringComparison.Ordinal)
-        && Repository.Read(page).StartsWith("Moved to ", StringComparison.Ordinal);
 
     private static IEnumerable<string> Anchors(string page) => Repository.Lines(page).Where(line => line.StartsWith('#'))
         .Select(line => NotInAnchor().Replace(line.TrimStart('#').Trim().ToLowerInvariant(), string.Empty).Replace(' ', '-'));
