@@ -55,12 +55,7 @@ internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandle
             }
         }
 
-        if (session is not null && !session.TryReserve())
-        {
-            Services.Sessions.Close(session.Id);
-            session = null;
-        }
-
+        if (session is not null) session = KeepOrClose(session, isWanted: true);
         new FetchOperation(Services, body, request, new FetchScope(items, session, IsIncremental: false), access).Start();
     }
 
@@ -73,7 +68,6 @@ internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandle
         }
 
         List<FetchItem> items;
-        bool empty;
         lock (session.Gate)
         {
             if (session.NextEpoch != body.SessionEpoch)
@@ -90,18 +84,20 @@ internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandle
 
             Update(session, body);
             session.AdvanceEpoch();
-            empty = session.Count == 0;
             items = [.. session.Items];
         }
 
         // Do not keep a session without partitions, or with more than the limits allow.
-        if (empty || items.Count > Services.Limits.FetchSessionPartitions || !session.TryReserve())
-        {
-            Services.Sessions.Close(session.Id);
-            session = null;
-        }
-
+        session = KeepOrClose(session, isWanted: items.Count > 0 && items.Count <= Services.Limits.FetchSessionPartitions);
         new FetchOperation(Services, body, request, new FetchScope(items, session, IsIncremental: session is not null), access).Start();
+    }
+
+    /// <summary>Null if the session is closed, also for lack of memory.</summary>
+    private FetchSession? KeepOrClose(FetchSession session, bool isWanted)
+    {
+        if (isWanted && session.TryReserve()) return session;
+        Services.Sessions.Close(session.Id);
+        return null;
     }
 
     private static void ApplyQuota(FetchRequest body, Request request)

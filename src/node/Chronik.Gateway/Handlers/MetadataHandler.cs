@@ -108,7 +108,7 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
         }
 
         // Each topic is described once, as in Kafka. So no request gets more than the whole cluster.
-        foreach (MetadataRequest.MetadataRequestTopic asked in body.Topics.DistinctBy(KeyOf))
+        foreach (MetadataRequest.MetadataRequestTopic asked in body.Topics.DistinctBy(AnswerEstimate.KeyOf))
             response.Topics.Add(Find(asked, image, request, withOperations, states, refused));
         return response;
     }
@@ -172,9 +172,6 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
 
         return described;
     }
-
-    private static (Guid Id, string? Name) KeyOf(MetadataRequest.MetadataRequestTopic topic) =>
-        (topic.TopicId, topic.TopicId == Guid.Empty ? topic.Name : null);
 
     // Only version 12 and later allow a null name.
     private static MetadataResponse.MetadataResponseTopic Refused(string? name, TopicId id, KafkaError error, short version) =>

@@ -73,7 +73,7 @@ internal sealed class OffsetCommitHandler(GatewayServices services)
         if (image is null || unknown.Count == topic.Partitions.Count) return null;
         topic.Name = image.Name;
         topic.TopicId = image.Id.Value;
-        topic.Partitions.RemoveAll(unknown.ToHashSet().Contains);
+        if (unknown.Count > 0) topic.Partitions.RemoveAll(unknown.ToHashSet().Contains);
         return topic;
     }
 

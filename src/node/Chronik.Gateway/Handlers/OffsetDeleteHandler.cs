@@ -37,9 +37,8 @@ internal sealed class OffsetDeleteHandler(GatewayServices services)
                     Name = topic.Name,
                     Partitions = unknown.ConvertAll(asked => Refused(asked, KafkaError.UnknownTopicOrPartition)),
                 });
+                topic.Partitions.RemoveAll(unknown.ToHashSet().Contains);
             }
-
-            topic.Partitions.RemoveAll(unknown.ToHashSet().Contains);
         }
 
         body.Topics.RemoveAll(topic => topic.Partitions.Count == 0);

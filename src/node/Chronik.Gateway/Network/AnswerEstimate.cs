@@ -38,6 +38,10 @@ internal static class AnswerEstimate
         _ => 0,
     };
 
+    /// <summary>A topic that a request names twice is answered once. An id counts before a name.</summary>
+    public static (Guid Id, string? Name) KeyOf(MetadataRequest.MetadataRequestTopic topic) =>
+        (topic.TopicId, topic.TopicId == Guid.Empty ? topic.Name : null);
+
     private static long Elements(long count) => count * BytesPerElement;
 
     private static long Unknown(GatewayServices services) => services.Limits.MaxAnswerMemory / 64;
@@ -46,7 +50,7 @@ internal static class AnswerEstimate
     {
         if (request.Topics is null) return image.Topics.Values.Sum(topic => 1L + topic.Partitions.Length);
         long partitions = 0;
-        foreach ((Guid id, string? name) in request.Topics.Select(topic => (topic.TopicId, topic.Name)).Distinct())
+        foreach ((Guid id, string? name) in request.Topics.Select(KeyOf).Distinct())
         {
             TopicImage? topic = image.TopicsById.GetValueOrDefault(new TopicId(id)) ?? image.Topics.GetValueOrDefault(name ?? "");
             partitions += topic?.Partitions.Length ?? 0;
