@@ -93,7 +93,7 @@ groups:
           runbook: docs/troubleshooting.md#too-few-replicas-are-in-sync-to-write
 
       # Each node counts for the whole cluster, and one that is cut off counts too many. The second metric stands in while all nodes are
-      # starting, or are older than 0.6.
+      # starting.
       - alert: ChronikPartitionWithoutLeader
         expr: (min(chronik_cluster_partitions_offline) or max(chronik_partitions_leaderless)) > 0
         for: 1m
@@ -172,9 +172,8 @@ groups:
           summary: '1 % of the fsyncs on {{ $labels.instance }} take {{ $value }} s or more'
           runbook: docs/troubleshooting.md#syncs-are-slow
 
-      # Nodes older than 0.6 do not tell their bound.
       - alert: ChronikWalGrows
-        expr: chronik_wal_size_bytes > 1.5 * chronik_wal_bound_bytes or (chronik_wal_size_bytes > 2e9 unless chronik_wal_bound_bytes)
+        expr: chronik_wal_size_bytes > 1.5 * chronik_wal_bound_bytes
         for: 15m
         labels: {severity: ticket}
         annotations:

@@ -18,8 +18,7 @@ internal sealed class PendingRead(KeyQueryKind kind, byte[] key, long fromOffset
 }
 
 /// <summary>Puts the reads of many actors into one request.</summary>
-/// <param name="hasReadKeys">True if the cluster knows the ReadKeys request (level 6). Otherwise each read is sent alone.</param>
-internal sealed class BatchReader(TopicClient client, string topic, bool hasReadKeys, TimeSpan timeout, ChannelReader<PendingRead> queue)
+internal sealed class BatchReader(TopicClient client, string topic, TimeSpan timeout, ChannelReader<PendingRead> queue)
 {
     private const int ReadsMax = 256;
     private const short ReadKeysVersion = 0;
@@ -31,10 +30,10 @@ internal sealed class BatchReader(TopicClient client, string topic, bool hasRead
         while (true)
         {
             if (_taken.Count == 0) _taken.Add(await queue.ReadAsync(client.Cluster.Stop));
-            while (hasReadKeys && _taken.Count < ReadsMax && queue.TryRead(out PendingRead? next)) _taken.Add(next);
+            while (_taken.Count < ReadsMax && queue.TryRead(out PendingRead? next)) _taken.Add(next);
             try
             {
-                KeyPage[] pages = await client.RetryAsync<KeyPage[]>(hasReadKeys ? AskAllAsync : AskFirstAsync, _taken[0].ArrivedAt);
+                KeyPage[] pages = await client.RetryAsync(AskAllAsync, _taken[0].ArrivedAt);
                 for (int i = 0; i < pages.Length; i++) _taken[i].SetResult(pages[i]);
             }
             catch (Exception e)
@@ -69,12 +68,5 @@ internal sealed class BatchReader(TopicClient client, string topic, bool hasRead
         ReadKeysResponse response = await leader.AskAsync(request, ReadKeysVersion);
         KafkaError error = Refusal.OfLeader(response.ErrorCode);
         return error == KafkaError.None ? [.. response.Answers.Select(PageOf)] : throw Refusal.Of(topic, error, response.ErrorMessage);
-    }
-
-    private async Task<KeyPage[]> AskFirstAsync()
-    {
-        ReadKeysRequest.Question first = _taken[0].Question;
-        if (first.FromOffset < 0) return [await client.Keys.LastAsync(first.Key)];
-        return [await client.Keys.HistoryAsync(first.Key, first.FromVersion, (TopicClient.Partition, first.FromOffset)).FirstAsync()];
     }
 }

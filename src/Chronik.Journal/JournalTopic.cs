@@ -29,9 +29,6 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
 
     public string Name => setup.Name;
 
-    /// <summary>True if the cluster knew the ReadKeys request (level 6) when the topic was opened.</summary>
-    public bool HasReadKeys { get; private set; }
-
     public LiveReader Live => LazyInitializer.EnsureInitialized(ref field, () => new LiveReader(NewClient, stop));
 
     /// <summary>Ends with the actor system.</summary>
@@ -139,16 +136,15 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
     {
         ClientHealth health = dialer.Health;
         using TopicClient client = NewClient(stop);
-        (TopicInfo topic, HasReadKeys) =
-            await client.RetryAsync(() => setup.CreateOrCheckAsync(client.Cluster, settings.Replicas), startedAt);
+        TopicInfo topic = await client.RetryAsync(() => setup.CreateOrCheckAsync(client.Cluster, settings.Replicas), startedAt);
         _maxMessageBytes = topic.MaxMessageBytes!.Value;
         foreach (Channel<PendingRead> queue in Enumerable.Repeat(_reads, Readers).Concat(Enumerable.Repeat(_searches, Readers)))
-            _ = Task.Run(new BatchReader(NewSharedClient(), Name, HasReadKeys, settings.Timeout, queue.Reader).RunAsync, stop);
+            _ = Task.Run(new BatchReader(NewSharedClient(), Name, settings.Timeout, queue.Reader).RunAsync, stop);
         for (int i = 0; i < Writers; i++)
         {
             BatchWriter writer = new(NewSharedClient(), topic, settings.Timeout, _writes.Reader, health)
             {
-                CheckTopic = async cluster => (await setup.CreateOrCheckAsync(cluster, settings.Replicas)).Topic,
+                CheckTopic = cluster => setup.CreateOrCheckAsync(cluster, settings.Replicas),
             };
             _ = Task.Run(writer.RunAsync, stop);
         }

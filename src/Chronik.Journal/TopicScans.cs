@@ -45,18 +45,17 @@ internal static class TopicScans
         this JournalTopic topic, bool isLive, RecordSelector<string> select, [EnumeratorCancellation] CancellationToken cancel = default)
     {
         long end = await topic.ReadEndOffsetAsync();
-        // If the cluster knows the ReadKeys request, its index lists the existing keys, and a scan only adds new ones. Otherwise the scan
-        // reads the whole topic.
+        // The index lists the existing keys, and a scan only adds new ones.
         long? next = 0;
-        while (topic.HasReadKeys && next is { } from)
+        while (next is { } from)
         {
             KeyPage page = await topic.ReadAsync(KeyQueryKind.AllKeys, [], from);
             foreach (string key in page.Select(long.MaxValue, select)) yield return key;
             next = page.Next;
         }
 
-        if (topic.HasReadKeys && !isLive) yield break;
-        await foreach (string key in topic.ScanAsync(topic.HasReadKeys ? end : null, isLive, select, cancel: cancel)) yield return key;
+        if (!isLive) yield break;
+        await foreach (string key in topic.ScanAsync(end, isLive, select, cancel: cancel)) yield return key;
     }
 
     /// <summary>Reads up to, but without, <paramref name="end"/>. Opens a connection of its own only if it must fetch.</summary>
@@ -69,7 +68,7 @@ internal static class TopicScans
         using TopicClient client = topic.NewClient(ended.Token);
         while (from < end)
         {
-            KeyPage? page = interest is not null && topic.HasReadKeys
+            KeyPage? page = interest is not null
                 ? await topic.ReadAsync(interest.IsTag ? KeyQueryKind.Header : KeyQueryKind.Records, interest.Bytes, from)
                 : null;
             // The index has answered up to the start of its next page, or else up to its end. If that is no progress, fetch instead.

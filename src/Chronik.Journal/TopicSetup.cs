@@ -20,7 +20,7 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
 
     private bool HasLargeRecords { get; init; }
 
-    /// <summary>Settings of level 6, without which the journal works too. An operator's own values stay.</summary>
+    /// <summary>Settings without which the journal works too. An operator's own values stay.</summary>
     private (string Name, string Value)[] Advised { get; init; } = [];
 
     private (string Name, string Value)[] Erasure => EraseMs is null ? [] : [(EraseMsKey, $"{EraseMs}")];
@@ -39,12 +39,10 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
     public static TopicSetup ForSnapshots(JournalSettings journal, ILoggingAdapter log) =>
         new($"{journal.Name}-snapshots", [Versions, ("cleanup.policy", "compact")], journal.EraseMs, log) { HasLargeRecords = true };
 
-    public async Task<(TopicInfo Topic, bool HasLevel6)> CreateOrCheckAsync(KafkaCluster cluster, short? replicas)
+    public async Task<TopicInfo> CreateOrCheckAsync(KafkaCluster cluster, short? replicas)
     {
-        bool hasLevel6 = await ClusterLevel.IsAtLeastAsync(await cluster.AnyBrokerAsync(), FeatureLevel.Recoverable);
-        if (EraseMs is not null && !hasLevel6)
-            throw new ChronikJournalException($"EraseWithin needs a Chronik cluster at level {FeatureLevel.Recoverable}.");
-        (string, string)[] ofNewTopic = hasLevel6 ? [.. Settings, .. Advised, .. Erasure] : Settings;
+        await ClusterLevel.RequireChronikAsync(await cluster.AnyBrokerAsync(), "The journal");
+        (string, string)[] ofNewTopic = [.. Settings, .. Advised, .. Erasure];
         MetadataResponse metadata = await cluster.MetadataAsync([Name]);
         if ((KafkaError)metadata.Topics[0].ErrorCode == KafkaError.UnknownTopicOrPartition)
             await CreateAsync(cluster, replicas ?? (short)Math.Min(DefaultReplicas, metadata.Brokers.Count), ofNewTopic);
@@ -65,9 +63,9 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
             if (value != needed) throw Unsuitable(value is null ? $"no {key}" : $"{key}={value}", $"{key}={needed}");
         }
 
-        if (hasLevel6) await UpgradeAsync(cluster, owner, actual);
+        await UpgradeAsync(cluster, owner, actual);
         int maxBytes = int.Parse(actual[MaxBytesKey].Value!, CultureInfo.InvariantCulture);
-        return (new TopicInfo(Name, partitions) { Id = new(id), MaxMessageBytes = maxBytes }, hasLevel6);
+        return new TopicInfo(Name, partitions) { Id = new(id), MaxMessageBytes = maxBytes };
     }
 
     /// <summary>
@@ -102,8 +100,7 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
             (await TopicChanges.CreateAsync(cluster, [Name], partitions: 1, replicas, settings))[0];
         KafkaError error = (KafkaError)result.ErrorCode;
         if (error is KafkaError.None or KafkaError.TopicAlreadyExists) return; // Another node may have created it.
-        string advice = error == KafkaError.InvalidConfig ? " The journal needs a Chronik cluster that knows key.index." : "";
-        throw new ClientException($"The journal cannot create the topic {Refusal.Of(Name, error, result.ErrorMessage).Message}{advice}")
+        throw new ClientException($"The journal cannot create the topic {Refusal.Of(Name, error, result.ErrorMessage).Message}")
         {
             // More brokers may be starting.
             IsTemporary = error.IsRetriable() || error == KafkaError.InvalidReplicationFactor,

@@ -303,6 +303,7 @@ public sealed class ChronikHost : IAsyncDisposable
             if (node.Fitness is { IsStalled: true, Problem: { } stall } && storage.Wal.Shortage is null) return new(stall);
             if (node.ClusterProblem is { } problem) return new(problem, NodeProblem.NoController);
             if (_ready.Task.IsCompletedSuccessfully) return null; // Also on a full disk: consumers still need an address to connect to.
+            if (storage.Identity.NeedsMigration) return new("waiting for other nodes of this version, to migrate the data directory");
             (int led, int all) = node.Progress;
             return new(storage.Identity.IsFormed ? $"{led} of {all} partitions are ready" : "waiting for other nodes to form a cluster");
         }

@@ -96,8 +96,6 @@ internal static class TakeOverCommand
         output.WriteLine($"It has {all - plan.Missing.Count} of the {all} partitions that it knows.");
         List(plan.Behind, "It was not in sync for these, so they may lack many records:");
         List(plan.Missing, "It has nothing of these, so they start empty:");
-        if (plan.Image.Level < FeatureLevel.Recoverable)
-            output.WriteLine($"At level {plan.Image.Level}, each partition keeps one replica until you add more: chronik partition move.");
 
         void List(List<PartitionId> partitions, string heading)
         {

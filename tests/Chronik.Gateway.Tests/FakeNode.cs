@@ -37,6 +37,7 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
         StorageOptions options = new() { DataDirectory = folder, OwnThreads = false };
         _storage = NodeStorage.Open(options, Id, null, disk, buffers, TimeProvider.System);
         Change(new FormCluster("fake-cluster"));
+        Apply(new LevelChanged(FeatureLevel.Oldest));
         Change(new RegisterBroker(Id, [new BrokerEndpoint("PLAINTEXT", "localhost", 9092)], null));
     }
 
@@ -67,11 +68,6 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
     FitnessReport IBrokerNode.Fitness => Fitness;
 
     bool IBrokerNode.IsStale => IsStale;
-
-    /// <summary>Nodes below level 8.</summary>
-    public HashSet<NodeId> Older { get; } = [];
-
-    bool IBrokerNode.HeedsFitness(NodeId node) => !Older.Contains(node);
 
     /// <summary>Appends that the replicas have received.</summary>
     public int Appends;

@@ -30,7 +30,6 @@ internal sealed class SoleLeader : IDisposable
         {
             TickInterval = TimeSpan.FromMilliseconds(100),
             LeaseTimestamps = 1,
-            Level = () => FeatureLevel.Newest,
             Snapshots = _snapshots,
             Recorded = _ => null,
         };

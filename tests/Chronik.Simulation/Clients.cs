@@ -128,10 +128,10 @@ internal sealed class Clients(Simulation sim, SimRandom random)
         if (Someone(0) is { } replica) replica.Node.Do(() => replica.Commands.Submit(command));
     }
 
-    /// <summary>Every other topic is an unfinished copy, if the level allows a restart.</summary>
+    /// <summary>Every other topic is an unfinished copy.</summary>
     private NewTopic NextTopic()
     {
-        bool isCopy = _topics % 2 == 0 && sim.Leader(0)?.Metadata?.Image.Level >= FeatureLevel.ImportRestarts;
+        bool isCopy = _topics % 2 == 0;
         NewTopic topic = new() { Name = $"topic{_topics++}", PartitionCount = 1 + random.Next(4), ReplicationFactor = 1 };
         return isCopy ? topic with { Configs = [new(ImportConfigs.Source, "elsewhere")] } : topic;
     }

@@ -174,8 +174,8 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         Node node = random.Pick(sim.Nodes);
         long error = random.Between(-10_000_000, 10_000_000);
 
-        // One node's clock is wrong by up to 3 hours. Older versions do not compare clocks, and a standby may end up alone.
-        bool isFar = node.Id == 0 && sim.Nodes.All(one => one.Metadata.Speaks.Max >= FeatureLevel.Recoverable);
+        // One node's clock is wrong by up to 3 hours. Only the first, because a standby may end up alone.
+        bool isFar = node.Id == 0;
         sim.Clocks.Set(node, isFar ? 1_000 * error : error);
         sim.Used.Add(Feature.ClockSteps);
     }

@@ -69,12 +69,6 @@ internal sealed class MetadataState
 
     private void Apply(MetadataRecord record, KafkaOffset at)
     {
-        if (record.Since > _node.Metadata.Speaks.Max)
-        {
-            string message = $"node {_node.Id} speaks {_node.Metadata.Speaks} and finds {record.GetType().Name} in the metadata";
-            throw new SimulationFailure(message);
-        }
-
         _node.Processors?.Work(_sim.Parameters.Speed!.Record);
         if (record is IsrChanged changed) Require(changed, Image.Find(new PartitionId(changed.Id, changed.Partition))!);
         Image = Image.Apply(record, at);

@@ -65,7 +65,6 @@ internal static class NodeSettings
         {
             TickInterval = TimeSpan.FromMicroseconds(node.TimeoutFactor * parameters.TickMicros),
             LeaseTimestamps = node.TimeoutFactor * parameters.LeaseMicros,
-            Level = () => node.Metadata.Level,
             ExpiryClock = () => context.ExpiryMs,
             IsClockDisputed = () => context.IsClockDisputed,
             Recorded = id => RecordedOf(sim, node, id),

@@ -66,7 +66,6 @@ internal sealed class ReplicaLeadership(ReplicaHost host)
     public PartitionIsr? InSyncNews(MetadataImage image)
     {
         LeaderEpoch epoch = host.Core.Term.ToLeaderEpoch();
-        if (host.Node.Metadata.Level < FeatureLevel.Operable) return null;
         if (image.Find(host.Id) is not { } said || epoch.Value < said.IsrEpoch.Value) return null;
         ImmutableArray<NodeId> found = InSync;
         if (!(_claims && epoch.Value > said.IsrEpoch.Value) && said.Replicas.Where(found.Contains).SequenceEqual(said.Isr)) return null;

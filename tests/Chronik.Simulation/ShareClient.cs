@@ -276,10 +276,9 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
         {
             long shortestLock = (long)((client._terms.LockMs - 1) * 1000 * (1 - host.Sim.Parameters.Skew)); // On the fastest clock.
             _checker.Renews(member, _taken, until: host.Sim.Now + shortestLock);
-            bool isLogged = host.Node.Metadata.Level >= FeatureLevel.ExtendedShares;
             Send(new AcknowledgeShares(GroupId, member, AnswersOf(AcknowledgeType.Renew), error =>
             {
-                if (error == KafkaError.None && isLogged) _checker.IsRenewed(member);
+                if (error == KafkaError.None) _checker.IsRenewed(member);
             }));
         }
 

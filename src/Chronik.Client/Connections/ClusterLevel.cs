@@ -15,16 +15,15 @@ internal sealed record ClusterLevel(string Feature, int Level, int Newest)
     public static async Task<bool> IsChronikAsync(ClientConnection broker) =>
         (await FeaturesAsync(broker)).SupportedFeatures.Exists(one => one.Name == FeatureLevel.Name);
 
-    /// <summary>Whether the cluster is Chronik, at this level or a later one.</summary>
-    public static async Task<bool> IsAtLeastAsync(ClientConnection broker, int level) =>
-        (await FeaturesAsync(broker)).FinalizedFeatures.Exists(one => one.Name == FeatureLevel.Name && one.MaxVersionLevel >= level);
-
-    /// <param name="what">The feature that needs the level, as the start of a sentence.</param>
-    /// <exception cref="ClientException">The cluster is below that level.</exception>
-    public static async Task RequireAsync(KafkaCluster cluster, int level, string what)
+    /// <param name="what">The feature that only Chronik has, as the start of a sentence.</param>
+    /// <exception cref="ClientException">The cluster is not Chronik, or too old for this version.</exception>
+    public static async Task RequireChronikAsync(ClientConnection broker, string what)
     {
-        if (await IsAtLeastAsync(await cluster.AnyBrokerAsync(), level)) return;
-        throw new ClientException($"{what} needs {FeatureLevel.HowToReach(level, (await ReadAsync(cluster)).Level)}");
+        short? level = (await FeaturesAsync(broker)).FinalizedFeatures.Find(one => one.Name == FeatureLevel.Name)?.MaxVersionLevel;
+        if (level >= FeatureLevel.Oldest) return;
+        string actual = level is null ? "is not Chronik" : $"is at level {level}. Upgrade it first";
+        throw new ClientException(
+            $"{what} needs a Chronik cluster at level {FeatureLevel.Oldest} or higher, but {broker.Address} {actual}.");
     }
 
     /// <exception cref="ClientException">The cluster has no level.</exception>

@@ -22,15 +22,14 @@ internal static class ReplicationFactors
     public static int Wanted(MetadataImage image, TopicImage topic, BrokerSettings settings)
     {
         if (topic.WantedFactor == FollowsCluster) return Safe;
-        if (topic.WantedFactor > 0 || !GrowsWithCluster(image, topic.Name)) return topic.WantedFactor;
+        if (topic.WantedFactor > 0 || !GrowsWithCluster(topic.Name)) return topic.WantedFactor;
         return Math.Min(Safe, BrokerConfigs.IntValue(image, NodeId.None, settings, KeyOf(topic)));
     }
 
     /// <summary>Records that the cluster has chosen a new topic's factor, if no setting has. The client must have named none.</summary>
     public static void NoteDefault(Draft draft, TopicImage topic)
     {
-        if (draft.Image.Level < FeatureLevel.Demotable) return; // An older controller would never raise a lowered factor again.
-        if (topic.ReplicationFactor != Safe || !BrokerConfigs.BeganSmall(draft.Image) || GrowsWithCluster(draft.Image, topic.Name)) return;
+        if (topic.ReplicationFactor != Safe || !BrokerConfigs.BeganSmall(draft.Image) || GrowsWithCluster(topic.Name)) return;
         if (!IsSet(draft, BrokerConfigs.DefaultReplicationFactor)) draft.Add(new FactorWanted(topic.Id, FollowsCluster));
     }
 
@@ -41,17 +40,17 @@ internal static class ReplicationFactors
 
         // A topic that grows by default would go on growing with 0. It gets the wanted factor 1, which every topic has reached already.
         // That does not shrink the topic, because the balancer never removes replicas.
-        int wanted = GrowsWithCluster(draft.Image, topic.Name) ? 1 : 0;
+        int wanted = GrowsWithCluster(topic.Name) ? 1 : 0;
         if (topic.WantedFactor != wanted) draft.Add(new FactorWanted(id, wanted));
     }
 
     /// <summary>True if a topic grows beyond this factor by default. Recording the factor as wanted would stop that growth.</summary>
-    public static bool GrowsBeyond(MetadataImage image, string topic, int factor) => factor < Safe && GrowsWithCluster(image, topic);
+    public static bool GrowsBeyond(MetadataImage image, string topic, int factor) => factor < Safe && GrowsWithCluster(topic);
 
     /// <summary>True if a topic has its replicas only because the cluster has grown. It gives them back when brokers leave.</summary>
     public static bool HasFollowedGrowth(MetadataImage image, TopicImage topic) =>
         topic.ReplicationFactor <= Safe && BrokerConfigs.BeganSmall(image)
-        && (topic.WantedFactor == FollowsCluster || (topic.WantedFactor == 0 && GrowsWithCluster(image, topic.Name)));
+        && (topic.WantedFactor == FollowsCluster || (topic.WantedFactor == 0 && GrowsWithCluster(topic.Name)));
 
     /// <summary>The fewest replicas that the operator's settings allow for a topic that has followed the cluster's growth.</summary>
     /// <param name="giver">The draining broker. The settings of internal topics do not hold up a removal or a standby.</param>
@@ -74,9 +73,6 @@ internal static class ReplicationFactors
     private static bool IsSet(Draft draft, string key) =>
         BrokerConfigs.Synonyms(draft.Image, draft.Context.Self, draft.Context.Settings, key)[0].Source != ConfigSource.Default;
 
-    /// <summary>
-    /// True for the topics that get more replicas as brokers join. Not below level 6, which cannot record that an operator wants fewer.
-    /// </summary>
-    private static bool GrowsWithCluster(MetadataImage image, string topic) =>
-        image.Level >= FeatureLevel.Recoverable && (TopicNames.IsInternal(topic) || topic == TopicNames.Schemas);
+    /// <summary>True for the topics that get more replicas as brokers join.</summary>
+    private static bool GrowsWithCluster(string topic) => TopicNames.IsInternal(topic) || topic == TopicNames.Schemas;
 }

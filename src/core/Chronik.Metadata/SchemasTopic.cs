@@ -48,7 +48,7 @@ internal static class SchemasTopic
         (int)Math.Min((long)RecoveryGaps.CountRecoveries(image.NextProducerId) * RecoveryGaps.SchemaIds, int.MaxValue);
 
     /// <summary>The default of the registry's validateNewSchemas. It was true only in version 0.4, whose clusters keep that.</summary>
-    public static bool ValidatesByDefault(MetadataImage image) => image.FirstLevel == FeatureLevel.Recoverable;
+    public static bool ValidatesByDefault(MetadataImage image) => image.FirstLevel == 6;
 
     /// <summary>True for the registry's topic if its settings are safe. Commands must then neither delete it nor make it unsafe.</summary>
     public static bool IsGuarded(Draft draft, TopicImage topic) =>
@@ -60,7 +60,6 @@ internal static class SchemasTopic
     /// </summary>
     public static bool HasLostMajority(MetadataImage image, TopicImage topic)
     {
-        if (image.Level < FeatureLevel.Recoverable) return false; // An older registry would not skip the used schema ids.
         if (topic.Name != Name || topic.Partitions.Length != 1) return false;
         IReadOnlyList<NodeId> replicas = topic.Partitions[0].Origin;
         int live = replicas.Count(node => image.Brokers.GetValueOrDefault(node) is { IsLive: true });

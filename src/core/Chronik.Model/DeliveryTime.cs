@@ -35,10 +35,6 @@ internal static class DeliveryTime
         return ms < EarliestMs ? "is so long ago that it looks like a time that was never set" : null;
     }
 
-    /// <summary>Names the feature of a text that nodes below level 6 cannot parse; null if it has no such feature.</summary>
-    public static string? FindNewerSyntax(ReadOnlySpan<byte> utf8) =>
-        utf8.ContainsAny(".,eE"u8) && TryParseRoundedUp(utf8, out _) ? "a number of milliseconds with a fraction" : null;
-
     /// <summary>A floating-point number. .NET prints it with the culture's point or comma, and Java with an exponent.</summary>
     private static bool TryParseRoundedUp(ReadOnlySpan<byte> utf8, out long ms)
     {

@@ -18,10 +18,10 @@ public enum EntryKind : byte
     /// <summary>The ranges of the partition that are in an object store.</summary>
     Remote = 4,
 
-    /// <summary>The delivery state of the partition's records in a share group. Since level 4.</summary>
+    /// <summary>The delivery state of the partition's records in a share group.</summary>
     Share = 5,
 
-    /// <summary>A batch on its way to another partition: scheduled records, or dead letters. Since level 5.</summary>
+    /// <summary>A batch on its way to another partition: scheduled records, or dead letters.</summary>
     Move = 6,
 }
 

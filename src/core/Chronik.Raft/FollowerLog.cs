@@ -49,10 +49,8 @@ internal sealed class FollowerLog(RaftState state, Members members, Replies repl
         // This log may have lost entries that the leader has heard of. So only entries that were seen to agree with the leader's log are
         // committed.
         state.Commit(message.Commit < Agreed ? message.Commit : Agreed);
-        bool asksToSleep = message.Has(MessageFlags.Sleep) || message.Has(MessageFlags.Quiesce);
-        bool sleeps = asksToSleep && quiescence.TryFallAsleep(message);
-        // Round 0 needs no answer. Nor does an accepted Quiesce, which is an older version's request to sleep.
-        if (message.Round == 0 || (sleeps && message.Has(MessageFlags.Quiesce))) return;
+        bool sleeps = message.Has(MessageFlags.Sleep) && quiescence.TryFallAsleep(message);
+        if (message.Round == 0) return; // It needs no answer.
         LogIndex held = Agreed > state.CommitIndex ? Agreed : state.CommitIndex;
         replies.Send(message, MessageKind.HeartbeatReply, index: held, sleeps: sleeps);
     }

@@ -98,7 +98,7 @@ internal sealed class MessageReceiver(
     /// promise not to vote for others, and the sender's lease would rest on that promise.
     /// </summary>
     private static RaftMessage WithoutPromise(in RaftMessage message) =>
-        message with { Round = 0, Flags = message.Flags & ~(MessageFlags.Sleep | MessageFlags.Quiesce) };
+        message with { Round = 0, Flags = message.Flags & ~MessageFlags.Sleep };
 
     /// <summary>True for a reply to a message that this sleeping leader sent before it fell asleep.</summary>
     private bool IsLateReply(in RaftMessage message) =>

@@ -26,7 +26,6 @@ public enum MessageFlags : byte
     Rejected = 1,
     Recovering = 2, // In a reply: the sender has lost data, so its acknowledgement does not count.
     MayVote = 4, // From a leader: the receiver has recovered.
-    Quiesce = 8, // In a heartbeat of an older version: asks the receiver to sleep if it has the leader's log. Expects no answer.
     Transfer = 16, // In a vote request: the leader itself has asked for this election.
     Sleep = 32, // In a heartbeat: asks the receiver to sleep if it has the leader's log. In the answer: the receiver sleeps.
 }
@@ -71,7 +70,7 @@ public readonly record struct RaftMessage
 
     /// <summary>
     /// Append and Heartbeat: the leader's latest round of contact; 0 in a heartbeat that needs no answer. ReadIndex: the follower's number
-    /// for its request. Votes: the candidate's tick; 0 if either member has an older version. Replies repeat the number.
+    /// for its request. Votes: the candidate's tick; 0 if it is unknown. Replies repeat the number.
     /// </summary>
     public ulong Round { get; init; }
 

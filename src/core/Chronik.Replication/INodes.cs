@@ -41,7 +41,4 @@ internal interface INodes
 
     /// <summary>How far a node has followed the metadata: the first record that it has not read, as it last reported.</summary>
     KafkaOffset FollowedBy(NodeId node);
-
-    /// <summary>The highest feature level that this node and another one have in common.</summary>
-    int LevelWith(NodeId node);
 }

@@ -11,7 +11,6 @@ internal enum ReplicaTask
     Propose,
     RetryWrites, // Write again after disk space or file handles had run out.
     ChangeMembers,
-    RefuseSnapshots, // Tell the core which snapshots could not be sent.
     CheckFollowers, // Update the in-sync replicas of a sleeping group that has lost a follower.
     ReportDamage,
     ProposeShares,

@@ -154,9 +154,6 @@ internal sealed class Replica : IStepper
             case ReplicaTask.ChangeMembers:
                 _membershipChange.Continue();
                 break;
-            case ReplicaTask.RefuseSnapshots:
-                _outgoingSnapshots.RefuseUnsent();
-                break;
             case ReplicaTask.CheckFollowers:
                 if (_core.IsAsleep) _leadershipChanges.CheckFollowers();
                 if (_core.IsAsleep && _leadership.IsServing && _followers.NeedsStalledNode) Step(RaftInput.Wake());
@@ -289,7 +286,7 @@ internal sealed class Replica : IStepper
     {
         // The disk is about to drop the log up to the snapshot. No entries may follow before it has.
         if (message.Kind == MessageKind.Append && _checkpoints.IsInstalling) return;
-        if (LacksRoomFor(message) || BringsNewerFormat(message)) return;
+        if (LacksRoomFor(message)) return;
         if (message.Kind == MessageKind.Append) _node.Meters.ReceivedAppend();
         Step(RaftInput.Receive(message));
         if (_leadership.Term is null || message.Kind != MessageKind.AppendReply) return;
@@ -313,27 +310,6 @@ internal sealed class Replica : IStepper
         }
 
         return false;
-    }
-
-    /// <summary>
-    /// True if an entry needs a higher level than this node has read in the metadata. Older programs may still open this node's folder, so
-    /// the entry must not be stored yet. The leader sends the message again.
-    /// </summary>
-    private bool BringsNewerFormat(in RaftMessage message)
-    {
-        if (message.Entries is not { } entries) return false;
-        int level = _node.Level();
-        if (level >= FeatureLevel.Newest) return false;
-        for (int i = 0; i < entries.Count; i++)
-            if (LevelOf(entries[i]) > Math.Max(level, FeatureLevel.Oldest)) return true;
-        return false;
-
-        static int LevelOf(LogEntry entry) => entry.Kind switch
-        {
-            EntryKind.Move => DeliveryChange.LevelOf(entry.Payload.Span),
-            EntryKind.Share => ShareChange.LevelOf(entry.Payload.Span),
-            _ => FeatureLevel.Of(entry.Kind),
-        };
     }
 
     public void PeerLost(NodeId node)

@@ -21,7 +21,6 @@ internal enum ReplicaFault
     DropTombstones, // Compaction drops tombstones although other members may still have the deleted records.
     ForgetAborted, // A snapshot's receiver forgets aborted transactions that the sender has compacted away.
     CompactUncopied, // Compaction removes records although the records that replace them are not in the object store yet.
-    ReferAtAnyLevel, // The WAL refers to batches in segments even below FeatureLevel.WalReferences, which older programs cannot read.
     DeliverHeld, // A share group's member gets records that another one holds.
     DeliverWithoutLease, // A leader that may have been replaced delivers records to share groups.
     AcceptBeforeCommit, // Members of share groups get their answer before it is committed.

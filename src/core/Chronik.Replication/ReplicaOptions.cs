@@ -19,9 +19,6 @@ internal sealed record ReplicaServices(
     /// <summary>Finds a partition in the metadata; null if this node has not read them, or if they do not list it.</summary>
     public required Func<PartitionId, RecordedPartition?> Recorded { get; init; }
 
-    /// <summary>The feature level of the cluster, as far as this node knows. Files are written at this level.</summary>
-    public required Func<int> Level { get; init; }
-
     /// <summary>Bytes of batches in one message of a snapshot, unless a single batch is larger.</summary>
     public int SnapshotChunkBytes { get; init; } = 256 << 10;
 

@@ -47,6 +47,9 @@ public sealed record NodeIdentity(string ClusterId, NodeId NodeId, Guid Director
     /// </summary>
     public int Level { get; init; } = FeatureLevel.Oldest;
 
+    /// <summary>True while the directory's level is too old for this program. No replica may run then.</summary>
+    internal bool NeedsMigration => Level < FeatureLevel.Oldest;
+
     /// <summary>
     /// New clusters that this node has agreed to create and that may exist by now; empty once the directory belongs to a cluster.
     /// </summary>
@@ -105,7 +108,7 @@ public sealed record Checkpoint(
 {
     /// <summary>
     /// The end of the log. It is after <see cref="NextOffset"/> if the log already has committed batches whose entries this replica has yet
-    /// to receive. Only nodes of <see cref="FeatureLevel.Operable"/> write such a value.
+    /// to receive.
     /// </summary>
     public KafkaOffset LogEndOffset { get; init; } = NextOffset;
 }

@@ -179,8 +179,6 @@ public sealed class ChronikNode : IBrokerNode
 
     bool IBrokerNode.IsStale => Fitness.Reason == UnfitReason.CutOff || (Fitness.IsStalled && _parts.Node.Peers.HasPeerAhead);
 
-    bool IBrokerNode.HeedsFitness(NodeId node) => _parts.Node.Peers.LevelWith(node) >= FeatureLevel.Demotable;
-
     StrandedRequests IBrokerNode.StrandedRequests => _parts.StrandedRequests;
 
     /// <summary>How far this machine's clock is ahead of the other nodes.</summary>
@@ -214,9 +212,7 @@ public sealed class ChronikNode : IBrokerNode
 
     public bool IsReachable(NodeId node) => _parts.Node.Peers.IsAlive(node);
 
-    public bool CanServeReads(NodeId node) =>
-        _parts.Node.Peers.IsFit(node) && !_parts.Node.Peers.IsStopping(node)
-        && _parts.Node.Peers.LevelWith(node) >= FeatureLevel.Operable;
+    public bool CanServeReads(NodeId node) => _parts.Node.Peers.IsFit(node) && !_parts.Node.Peers.IsStopping(node);
 
     public Task<QuorumState> DescribeMetadataQuorumAsync() => _parts.Router.DescribeQuorumAsync();
 
@@ -351,7 +347,7 @@ public sealed class ChronikNode : IBrokerNode
     }
 
     /// <summary>Asks a node, also this one.</summary>
-    /// <returns>The answer; or null and the reason: the node is unreachable, too old or too slow, or it refused.</returns>
+    /// <returns>The answer; or null and the reason: the node is unreachable or too slow, or it refused.</returns>
     public Task<(JsonElement? Answer, string? Why)> AskAsync(NodeId node, JsonElement question, TimeSpan timeout) =>
         _parts.Requests.AskAsync(node, question, timeout);
 

@@ -39,9 +39,6 @@ public interface IBrokerNode
     /// <summary>True while the cluster may have topics or leaders that this node cannot learn of.</summary>
     internal bool IsStale => false;
 
-    /// <summary>False for a node below <see cref="FeatureLevel.Demotable"/>, which sends consumers also to unfit followers.</summary>
-    internal bool HeedsFitness(NodeId node) => true;
-
     /// <summary>Null for a node that never stalls.</summary>
     internal StrandedRequests? StrandedRequests => null;
 
@@ -62,8 +59,8 @@ public interface IBrokerNode
     bool IsReachable(NodeId node);
 
     /// <summary>
-    /// True when consumers may read from another node's replicas: this node is in contact with it, it is fit and not stopping, and it
-    /// supports <see cref="FeatureLevel.Operable"/>. Other nodes would send the consumers back at once.
+    /// True when consumers may read from another node's replicas: this node is in contact with it, and it is fit and not stopping.
+    /// Other nodes would send the consumers back at once.
     /// </summary>
     bool CanServeReads(NodeId node);
 

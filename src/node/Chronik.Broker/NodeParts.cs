@@ -47,6 +47,9 @@ internal sealed class NodeParts : IDisposable
         _storage = storage;
         _dataDirectory = dataDirectory;
         Settings = options.Settings;
+        // These nodes share their cluster with no other. The rest ask their peers first: see Migration.
+        if (storage.Identity.NeedsMigration && (options.Cluster is null || storage.Identity.IsTakingOver))
+            Logging.GetLogger(system, typeof(ChronikNode)).Info("{0}", storage.Owner.Migrate());
         NodeIdentity identity = storage.Identity;
         LivenessOptions liveness = new(options.ElectionTimeout);
         Ticker ticker = new(time, liveness);
@@ -59,7 +62,6 @@ internal sealed class NodeParts : IDisposable
                 text => Logging.GetLogger(system, typeof(PeerHub)).Warning(text)),
             HasPingThread = machine == BootTime.Instance || machine == TimeProvider.System,
             IsCrowded = () => ticker.IsCrowded,
-            NewestLevel = options.NewestLevel,
             Meters = storage.Meters,
         });
         if (identity.IsFormed) peers.SetClusterId(identity.ClusterId);
@@ -283,10 +285,17 @@ internal sealed class NodeParts : IDisposable
         Discovers = cluster.Discovers,
         HasFixedPort = cluster.HasFixedPort,
         Protocol = _registration.Protocol,
-        Stored = ClusterMembers.Of(MetadataLog.StoredBrokers(_storage), SelfOf(system, cluster)),
+        Stored = StoredMembers(SelfOf(system, cluster)),
         Left = Leave,
         IsLed = () => Locator.LeaderOf(PartitionId.Metadata).IsSome,
     };
+
+    private ClusterMembers StoredMembers(Address self)
+    {
+        if (!_storage.Identity.NeedsMigration) return ClusterMembers.Of(MetadataLog.StoredBrokers(_storage), self);
+        IEnumerable<BrokerImage> brokers = MetadataLog.StoredImage(_storage).Brokers.Values;
+        return ClusterMembers.Of(brokers.Where(broker => broker is { IsLive: true, IsStandby: false }), KafkaOffset.Unknown, self);
+    }
 
     /// <summary>The addresses for clients, and the one for other nodes.</summary>
     private static ImmutableArray<BrokerEndpoint> EndpointsOf(ActorSystem system, ChronikNodeOptions options) =>

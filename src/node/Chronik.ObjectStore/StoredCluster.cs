@@ -144,15 +144,6 @@ public static class StoredJson
     private const string PointAdvice = "While its cluster runs, 'chronik cluster backup' writes a new one. Otherwise put an intact copy "
         + "there, or restore with --latest.";
 
-    /// <summary>The format that a cluster writes at a level.</summary>
-    internal static int FormatAt(int level) => level switch
-    {
-        >= FeatureLevel.JoinedRanges => FormatWithJoins,
-        FeatureLevel.Verifiable => FormatWithChecksum,
-        FeatureLevel.Recoverable => FormatWithSettings,
-        _ => Format,
-    };
-
     public static byte[] ToBytes(StoredCluster cluster) => Write(cluster, StoredJsonContext.Default.StoredCluster, cluster.Format);
 
     public static byte[] ToBytes(StoredOwner owner)

@@ -34,7 +34,6 @@ public sealed class RefusableTests
 
         BufferSlice Payload() => buffers.Copy([1]);
 
-        SnapshotMessage Snapshot() =>
-            new() { Group = partition.Id, Part = SnapshotPart.Batches, Level = 2, Transfer = 1, Payload = Payload() };
+        SnapshotMessage Snapshot() => new() { Group = partition.Id, Part = SnapshotPart.Batches, Transfer = 1, Payload = Payload() };
     }
 }

@@ -20,7 +20,6 @@ internal sealed class TestReplica : IDisposable
         BufferPool buffers = new();
         StorageOptions options = new() { DataDirectory = "/data", OwnThreads = false, WalFileBytes = 256 << 10, WalFillAheadBytes = 0 };
         NodeStorage storage = NodeStorage.Open(options, id, ReplicaCluster.ClusterId, Disk, buffers, time);
-        storage.Owner.Raise(FeatureLevel.Newest);
         PeerHub hub = new(id, storage.Identity.DirectoryId, time, buffers, new PeerOptions());
         hub.SetClusterId(ReplicaCluster.ClusterId);
         PartitionMeters meters = new(storage.Meters, id, new LocalPartitions());

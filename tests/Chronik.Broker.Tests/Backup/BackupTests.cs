@@ -207,27 +207,6 @@ public sealed class BackupTests : IDisposable
         Assert.Empty(result.Notes);
     }
 
-    [Fact]
-    public async Task Below_level_6_the_store_keeps_its_format_and_a_restore_deletes_nothing_by_a_default()
-    {
-        await using (NodeFixture old = await NodeFixture.StartAsync(newestLevel: FeatureLevel.RecordAware, objectStore: Options(_store)))
-        {
-            Partition partition = await FillAsync(old, records: 30);
-            int objects = RangesOf(partition).Count;
-            await partition.DeleteRecordsAsync(partition.View.Remote.Ranges[0].Next);
-            await Eventually.TrueAsync(() => RangesOf(partition).Count == objects - 1);
-            await DescribedAsync(cluster => cluster is { Topics.Count: 1, Format: 1, Settings: null });
-            Assert.Empty(_store.List("alive/", default));
-            Assert.Equal(RangesOf(partition), _store.List("topics/", default).Select(found => found.Key));
-            Assert.DoesNotContain("isCopyDeleted", Encoding.UTF8.GetString(NewestDescription().Value), StringComparison.Ordinal);
-        }
-
-        await using NodeFixture fresh = await StartAsync(_store);
-        RestoreResult result = await fresh.Node.Restore.RestoreAsync(new RestoreRequest());
-        Assert.Equal(-1, (await ServedAsync(fresh)).View.Config.RetentionMs);
-        Assert.Contains("retention.ms=-1 is set, because the old cluster's default is unknown: orders.", result.Notes);
-    }
-
     private static ObjectStoreOptions Options(IObjectStore store) => Quick(store) with { KeepDeleted = Keep };
 
     private static Task<NodeFixture> StartAsync(IObjectStore store) => NodeFixture.StartAsync(objectStore: Options(store));

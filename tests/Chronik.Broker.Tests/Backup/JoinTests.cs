@@ -65,17 +65,6 @@ public sealed class JoinTests : IDisposable
     }
 
     [Fact]
-    public async Task Below_level_8_nothing_is_joined()
-    {
-        await using NodeFixture node = await NodeFixture.StartAsync(newestLevel: FeatureLevel.Verifiable, objectStore: Options);
-        Partition orders = await CreateAsync(node);
-        await BackUpAsync(node);
-        await VerifiedAsync(node);
-        Assert.Equal(Records, RangeKeys(_store, orders).Count);
-        Assert.Equal(StoredJson.FormatWithChecksum, StoredCluster.ReadLatest(_store, owner: 1, default)!.Format);
-    }
-
-    [Fact]
     public async Task A_damaged_part_is_reported_and_the_others_are_joined()
     {
         await using NodeFixture node = await StartWithAsync(Options);

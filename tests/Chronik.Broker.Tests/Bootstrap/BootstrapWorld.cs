@@ -32,6 +32,9 @@ internal sealed class BootstrapWorld : IAsyncDisposable
     /// <summary>True if every cluster counts as having a controller.</summary>
     public bool HaveControllers { get; set; }
 
+    /// <summary>The ids of the brokers that the metadata on each disk list. For nodes started from now on.</summary>
+    public int[] StoredBrokers { get; set; } = [];
+
     public static Address AddressOf(int port) => new("akka.tcp", "chronik", "127.0.0.1", port);
 
     /// <summary>Starts a node, maybe on an earlier disk. It knows no other node at first.</summary>
@@ -54,6 +57,7 @@ internal sealed class BootstrapWorld : IAsyncDisposable
             Protocol = protocol ?? ProtocolVersions.Current,
             GreetInterval = TimeSpan.FromMilliseconds(20),
             SilenceTimeout = SilenceTimeout,
+            Stored = new ClusterMembers(KafkaOffset.Unknown, [.. StoredBrokers.Select(MemberOf)]),
             IsLed = () => HaveControllers,
         };
         IActorRef partitions = _system.ActorOf(Props.Create(() => new Sink(node)));
@@ -94,6 +98,8 @@ internal sealed class BootstrapWorld : IAsyncDisposable
         await _system.Terminate().WaitAsync(Eventually.Timeout);
         foreach (BootstrapNode node in _running.Values) node.Dispose();
     }
+
+    private static ClusterMember MemberOf(int id) => new(new NodeId(id), Guid.Empty, $"{AddressOf(7000 + id)}");
 
     private ICanTell Reach(Address address, string path)
     {

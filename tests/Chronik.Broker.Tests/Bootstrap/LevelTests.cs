@@ -41,10 +41,6 @@ public sealed class LevelTests : IAsyncLifetime
         _world.Introduce(nodes);
         await BootstrapWorld.FormedAsync(nodes);
         Assert.All(nodes, node => Assert.Equal(FeatureLevel.Oldest, node.Storage.Identity.Level));
-        foreach (BootstrapNode node in nodes) await Eventually.TrueAsync(() => node.Others.All.Count == 2);
-        await Eventually.TrueAsync(() => nodes[1].Hub.LevelWith(new NodeId(old == 3 ? 1 : 3)) == FeatureLevel.Newest);
-        int level = nodes[0].Hub.LevelWith(new NodeId(3));
-        Assert.Equal(FeatureLevel.Oldest, old == 3 ? level : nodes[2].Hub.LevelWith(new NodeId(1)));
     }
 
     [Fact]
@@ -54,7 +50,7 @@ public sealed class LevelTests : IAsyncLifetime
         BootstrapNode late = _world.Start(4, protocol: Old);
         _world.Introduce(nodes[0], late);
         Assert.Equal(
-            $"the cluster is at chronik.level {FeatureLevel.Newest}, node 4 speaks 1: it needs a newer version",
+            $"the cluster is at chronik.level {FeatureLevel.Newest}, node 4 speaks 8: it needs a newer version",
             await late.Refused.Task.WaitAsync(Eventually.Timeout));
         Assert.False(late.Storage.Identity.IsFormed);
         Assert.All(nodes, node => Assert.False(node.Refused.Task.IsCompleted));
@@ -88,7 +84,7 @@ public sealed class LevelTests : IAsyncLifetime
             ItemResult refused = Assert.Single(await old.Node.SubmitAsync(new ChangeLevel(FeatureLevel.Newest), Eventually.Timeout));
             Assert.Equal(KafkaError.InvalidUpdateVersion, refused.Error);
             await old.AppendAsync(await old.CreateAsync("t"), "a");
-            Assert.Contains("format.version=1\n", Properties(disk), StringComparison.Ordinal);
+            Assert.Contains("cluster.level=8\n", Properties(disk), StringComparison.Ordinal);
         }
 
         await using (NodeFixture upgraded = await NodeFixture.StartAsync(disk))
@@ -106,12 +102,12 @@ public sealed class LevelTests : IAsyncLifetime
             Assert.Equal(KafkaError.None, granted.Error);
             Assert.Equal(FeatureLevel.Newest, raised.Node.Metadata.Level);
             Assert.Equal(["a", "b", "c"], NodeFixture.Values(raised.Node.Find(new TopicPartition("t", 0))!));
-            Assert.Contains("format.version=2\n", Properties(disk), StringComparison.Ordinal);
+            Assert.Contains("cluster.level=9\n", Properties(disk), StringComparison.Ordinal);
         }
 
         StorageException tooOld = await Assert.ThrowsAsync<StorageException>(
             () => NodeFixture.StartAsync(disk, newestLevel: FeatureLevel.Oldest));
-        string refusal = $"/data/chronik.properties has cluster.level = {FeatureLevel.Newest}, this program speaks chronik.level 1 to 1";
+        string refusal = $"/data/chronik.properties has cluster.level = {FeatureLevel.Newest}, this program speaks chronik.level up to 8";
         Assert.Equal(refusal, tooOld.Message.WithSlashes());
         await using NodeFixture again = await NodeFixture.StartAsync(disk);
         Assert.Equal(FeatureLevel.Newest, again.Node.Metadata.Level);

@@ -42,11 +42,10 @@ internal sealed class ClusterNode : IAsyncDisposable
         StorageOptions storage = new() { DataDirectory = "/data", WalFileBytes = 256 << 10, CheckpointBytes = options.CheckpointBytes };
         if (!options.FillsAhead) storage = storage with { WalFillAheadBytes = 0 };
         Storage = NodeStorage.Open(storage, id, ReplicaCluster.ClusterId, disk, Buffers, TimeProvider.System);
-        Storage.Owner.Raise(options.Level);
         _system = ActorSystem.Create($"node-{id}", ConfigurationFactory.ParseString(Config).WithFallback(ChronikNode.DefaultConfig()));
         _ticker = new Ticker(options.Time, new LivenessOptions(10 * options.TickInterval));
         _meters = new PartitionMeters(Storage.Meters, id, _local);
-        PeerOptions peers = new() { NewestLevel = options.Level, Meters = Storage.Meters, IsCrowded = () => _ticker.IsCrowded };
+        PeerOptions peers = new() { Meters = Storage.Meters, IsCrowded = () => _ticker.IsCrowded };
         Hub = new PeerHub(id, directory, options.Time, Buffers, peers);
         Hub.SetClusterId(ReplicaCluster.ClusterId);
         ChronikPersistence.Install(_system, Storage, Buffers);
@@ -176,9 +175,6 @@ internal sealed record ClusterOptions
 
     /// <summary>The partition; null for any.</summary>
     public PartitionId? Group { get; init; }
-
-    /// <summary>The feature level of the cluster and its nodes.</summary>
-    public int Level { get; init; } = FeatureLevel.Newest;
 
     /// <summary>The clock of all nodes, for ticks, pings and lag.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;

@@ -126,7 +126,6 @@ public sealed class IsrTests
     private static void Record(ReplicaCluster cluster, NodeId node, LeaderEpoch epoch, params NodeId[] isr)
     {
         MetadataImage image = MetadataImage.Empty
-            .Apply(new LevelChanged(FeatureLevel.Operable))
             .Apply(new TopicCreated(
                 "t", cluster.Group.Topic, [new PartitionImage([.. cluster.Ids])], ImmutableSortedDictionary<string, string>.Empty))
             .Apply(new IsrChanged(cluster.Group.Topic, cluster.Group.Partition, epoch, [.. isr.OrderBy(id => id.Value)]));

@@ -175,14 +175,6 @@ public sealed class PeerHubTests : ActorTest
     }
 
     [Fact]
-    public void Shorter_pings_of_older_versions_can_be_read()
-    {
-        byte[] bytes = new byte[3 * sizeof(long)];
-        FrameReader reader = new(bytes);
-        Assert.Equal(new Ping(new PingTimes(0, 0, Number: -1), Heard: 0, new KafkaOffset(long.MaxValue)), Ping.Read(ref reader));
-    }
-
-    [Fact]
     public async Task Frames_of_another_cluster_or_data_directory_are_dropped()
     {
         using PeerHub stranger = new(One, Guid.NewGuid(), TimeProvider.System, _buffers, new PeerOptions());
@@ -197,37 +189,6 @@ public sealed class PeerHubTests : ActorTest
         long refused = _two.Meters.RefusedFrames;
         await Eventually.TrueAsync(() => _two.Meters.RefusedFrames > refused + 4);
         Assert.False(_two.IsAlive(One));
-    }
-
-    [Fact]
-    public async Task A_peers_feature_level_changes_when_it_reconnects_with_another_version()
-    {
-        Assert.Equal(FeatureLevel.Oldest, _one.LevelWith(Two)); // The nodes have not met.
-        Assert.Equal(FeatureLevel.Newest, _one.LevelWith(One));
-        await ConnectAsync();
-        Assert.Equal(FeatureLevel.Newest, _one.LevelWith(Two));
-        _one.Connect(Two, _two.Directory, _toTwo, _toTwo, newestLevel: FeatureLevel.Oldest);
-        Assert.Equal(FeatureLevel.Oldest, _one.LevelWith(Two));
-        using PeerHub old = Hub(new NodeId(3), new PeerOptions { NewestLevel = FeatureLevel.Oldest });
-        old.Connect(Two, _two.Directory, _toTwo, _toTwo);
-        Assert.Equal(FeatureLevel.Oldest, old.LevelWith(Two));
-    }
-
-    [Fact]
-    public async Task A_controller_of_an_older_version_gets_no_unknown_commands()
-    {
-        await ConnectAsync();
-        _one.Connect(Two, _two.Directory, _toTwo, _toTwo, newestLevel: FeatureLevel.Oldest);
-        _two.Announce(PartitionId.Metadata, new LeaderEpoch(1), [Two]);
-        LocalPartitions partitions = new();
-        CommandRouter router = new(
-            One, partitions, new PartitionLocator(One, partitions, _one.Leaders), new NodeRpcClient(_one, new PeerRegistry()),
-            new PublishedMetadata(), Task.FromResult<IActorRef>(ActorRefs.Nobody));
-        await Eventually.TrueAsync(() => router.Controller == Two);
-        MetadataAppendException refused = await Assert.ThrowsAsync<MetadataAppendException>(
-            () => router.SubmitAsync(new ChangeLevel(FeatureLevel.Newest), Eventually.Timeout));
-        Assert.Equal(KafkaError.UnsupportedVersion, refused.Error);
-        Assert.Contains("node 2, is of an older version that does not know ChangeLevel", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -340,22 +340,6 @@ public sealed class SnapshotTransferTests
         Assert.Equal(new KafkaOffset(values.Count - 1), again.BaseOffset);
     }
 
-    [Fact]
-    public async Task Snapshots_work_between_nodes_of_level_1()
-    {
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(
-            options: new ClusterOptions { Level = FeatureLevel.Oldest, CheckpointBytes = 256 << 10 });
-        List<string> values = await FallBehindAsync(cluster);
-        NodeId leads = cluster.NodeOf(await cluster.LeaderAsync());
-        int newer = 0;
-        cluster.Link(leads, Third).Damage = frame => EachStep(frame, (_, _) => Interlocked.Increment(ref newer));
-        await cluster.RestartAsync(Third);
-        await cluster.AllShowAsync(values);
-        await cluster.ProduceAllAsync(values, 1);
-        await cluster.AllShowAsync(values);
-        Assert.Equal(0, newer);
-    }
-
     private static ClusterOptions Throttled(FakeTimeProvider time) => new()
     {
         CheckpointBytes = 256 << 10,
@@ -474,7 +458,6 @@ public sealed class SnapshotTransferTests
             {
                 Group = cluster.Group,
                 Part = part,
-                Level = FeatureLevel.Operable,
                 From = from,
                 Transfer = transfer,
                 Offset = new KafkaOffset(offset),

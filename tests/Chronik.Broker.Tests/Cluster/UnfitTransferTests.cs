@@ -76,36 +76,18 @@ public sealed class UnfitTransferTests
     }
 
     [Fact]
-    public void A_ping_carries_the_report_behind_the_fields_that_older_versions_read()
+    public void A_ping_carries_the_verdict()
     {
-        const int OldBytes = 7 * sizeof(long);
-        Ping ping = new(new PingTimes(1, 2, 5), Heard: 3, new KafkaOffset(4)) { Disk = new DiskReport(SyncTime, TimeSpan.Zero) };
-        byte[] bytes = new byte[ping.Bytes];
-        FrameWriter writer = new(bytes);
-        ping.Write(ref writer);
-        FrameReader whole = new(bytes);
-        Assert.Equal(ping, Ping.Read(ref whole));
-        FrameReader old = new(bytes.AsSpan(0, OldBytes));
-        Assert.Equal(ping with { Disk = null }, Ping.Read(ref old));
-    }
-
-    [Fact]
-    public void A_ping_carries_the_verdict_behind_the_fields_of_level_7()
-    {
-        const int Level7Bytes = 11 * sizeof(long);
         DiskReport disk = new(SyncTime);
         FitnessReport verdict = new(UnfitReason.Stalled, "größe-0") { IsStalled = true, Disk = disk, LongestWait = SyncTime };
-        Ping ping = new(new PingTimes(1, 2, 5), Heard: 3, new KafkaOffset(4)) { Disk = disk, Fitness = verdict };
+        Ping ping = new(new PingTimes(1, 2, 5), Heard: 3, new KafkaOffset(4)) { Fitness = verdict };
         byte[] bytes = new byte[ping.Bytes];
         FrameWriter writer = new(bytes);
         ping.Write(ref writer);
         FrameReader whole = new(bytes);
         Assert.Equal(ping, Ping.Read(ref whole));
-        FrameReader old = new(bytes.AsSpan(0, Level7Bytes));
-        Assert.Equal(ping with { Fitness = null }, Ping.Read(ref old));
         FrameReader torn = new(bytes.AsSpan(0, bytes.Length - 1));
         Assert.Null(Ping.Read(ref torn));
-        Assert.False(FitnessReport.OfOlderNode(verdict.DiskForOlderNodes).IsFit);
     }
 
     /// <summary>Returns when the first node, which is the preferred leader, leads.</summary>

@@ -11,7 +11,6 @@ public sealed class SlowDiskDetectorTests
 
     private readonly FakeTimeProvider _clock = new();
     private readonly List<SlowDiskDetector> _nodes = [];
-    private bool _hasOldNode;
     private int _changes;
 
     private string Slow => string.Join(',', Enumerable.Range(1, _nodes.Count).Where(id => _nodes[id - 1].Report.IsSlow));
@@ -150,14 +149,6 @@ public sealed class SlowDiskDetectorTests
         Assert.Equal("", Slow);
     }
 
-    [Fact]
-    public void No_disk_is_slow_beside_a_node_of_an_older_version()
-    {
-        _hasOldNode = true;
-        Sync(600, 1_000, 2, 2);
-        Assert.Equal(0, _changes);
-    }
-
     /// <summary>Lets each node's syncs take so many milliseconds; null for a node without syncs.</summary>
     private void Sync(int seconds, params int?[] milliseconds)
     {
@@ -173,7 +164,6 @@ public sealed class SlowDiskDetectorTests
         {
             SlowDiskDetector node = _nodes[i];
             List<DiskReport?> peers = [.. _nodes.Where(other => other != node).Select(other => (DiskReport?)other.Report)];
-            if (_hasOldNode) peers.Add(null);
             bool wasSlow = node.Report.IsSlow;
             (TimeSpan? synced, TimeSpan running) = measure(i);
             node.Check(synced, running, peers);

@@ -155,36 +155,9 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
         Assert.Equal(1, Assert.Single((await NextAsync()).Command.Partitions).Partition);
     }
 
-    [Fact]
-    public async Task ISRs_are_reported_only_at_a_level_that_supports_them()
-    {
-        await StartAsync(partitions: 2, level: FeatureLevel.Oldest);
-        Lead(0, epoch: 4, One, Two);
-        Find(0, 4, One, Two);
-        _node.Storage.Owner.Raise(FeatureLevel.Operable);
-        Apply(new LevelChanged(FeatureLevel.Operable));
-        Find(1, 4, One);
-        Sys.EventStream.Publish(MetadataIsrChanged.Anything);
-        List<int> said = [];
-        while (said.Count < 2)
-        {
-            SubmittedChange asked = await NextAsync();
-            said.AddRange(asked.Command.Partitions.Select(one => one.Partition));
-            Record(asked);
-        }
-
-        Assert.Equal([0, 1], said.Order());
-    }
-
-    private async Task StartAsync(int partitions, int level = FeatureLevel.Operable)
+    private async Task StartAsync(int partitions)
     {
         PartitionImage partition = new([One, Two, Three]);
-        if (level > FeatureLevel.Oldest)
-        {
-            _node.Storage.Owner.Raise(level);
-            Apply(new LevelChanged(level));
-        }
-
         Apply(new TopicCreated(
             "t", Topic, [.. Enumerable.Repeat(partition, partitions)], ImmutableSortedDictionary<string, string>.Empty));
         NodeContext context = new(

@@ -67,15 +67,6 @@ public sealed class PeerTransportTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_older_node_gets_no_bare_frames()
-    {
-        using Socket port = PeerSocket.Listen(IPAddress.Loopback, 0, 10);
-        Address node = _two.Address.WithPort(((IPEndPoint)port.LocalEndPoint!).Port);
-        using Socket connection = await ConnectWithoutFlagsAsync(port, node);
-        Assert.False(BareFrames.Of(_one.Transport.System).SenderTo(node)([1]));
-    }
-
-    [Fact]
     [Trait("Tier", "2")]
     [Trait("Systems", "All")]
     public async Task A_frame_of_100_MiB_arrives_and_so_does_an_envelope()
@@ -215,7 +206,7 @@ public sealed class PeerTransportTests : IAsyncLifetime
     {
         using TcpClient client = await ClientAsync();
         await client.GetStream().WriteAsync(OldGreeting([0, .. new byte[16]], "akka.tcp://chronik@old-1:9192", "akka.tcp://chronik@new:1"));
-        Assert.Equal($"The node at old-1:9192 {TooOld}", await SaidAsync(_two));
+        Assert.EndsWith(TooOld, await SaidAsync(_two));
 
         // The answer is in a format that the old release understands.
         byte[] answer = new byte[10];
@@ -363,7 +354,7 @@ public sealed class PeerTransportTests : IAsyncLifetime
         return node.WithProtocol($"akka.{node.Protocol}");
     }
 
-    /// <summary>Connects to a port, and answers there with the greeting of a node of level 3. Returns that node's end.</summary>
+    /// <summary>Connects to a port, and answers there with a bare greeting. Returns that node's end.</summary>
     private async Task<Socket> ConnectWithoutFlagsAsync(Socket port, Address node) => (await ConnectAsync(port, node)).Theirs;
 
     private async Task<(Socket Theirs, TransportEnd.End Ours)> ConnectAsync(Socket port, Address node)

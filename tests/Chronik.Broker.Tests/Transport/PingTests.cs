@@ -8,9 +8,6 @@ namespace Chronik.Broker.Tests.Transport;
 /// <summary>The pings between the hubs of idle nodes: they give leases, and show which nodes are lost.</summary>
 public sealed class PingTests
 {
-    private const int ReservedAt = 5 * sizeof(long);
-    private const int ReservedBytes = 2 * sizeof(long);
-
     private static readonly int FirstRecord = FrameFormat.HeaderBytes;
     private static readonly int Content = FirstRecord + FrameFormat.RecordHeaderBytes;
 
@@ -66,38 +63,5 @@ public sealed class PingTests
         using HubCluster cluster = new(8, skewMs: node => node * stepMs, delayMs: (_, _) => 8);
         cluster.RunWithLeases(3_000);
         Assert.Empty(cluster.Losses);
-    }
-
-    /// <summary>A node of level 4 relays its pings to peers that send its own hash in the reserved bytes, which is never 0.</summary>
-    [Fact]
-    public void A_ping_does_not_ask_older_releases_for_relayed_pings()
-    {
-        using HubCluster cluster = new(4);
-        List<byte> reserved = [];
-        cluster.OnTheWay = (_, _, frame) =>
-        {
-            reserved.AddRange(frame.AsSpan(Content + ReservedAt, ReservedBytes));
-            return frame;
-        };
-        cluster.Run(1_000);
-        Assert.Equal([0], reserved.Distinct());
-    }
-
-    [Theory]
-    [InlineData(ReservedAt)] // Level 3.
-    [InlineData(ReservedAt + ReservedBytes)] // Level 4.
-    public void Pings_of_older_releases_give_leases(int bytes)
-    {
-        using HubCluster cluster = new(3);
-        cluster.OnTheWay = (_, _, frame) =>
-        {
-            byte[] old = frame[..(Content + bytes)];
-            old.AsSpan(Content + ReservedAt).Fill(0x5A);
-            BinaryPrimitives.WriteInt32LittleEndian(old.AsSpan(FirstRecord + 1), bytes);
-            FrameFormat.Seal(old, MemoryMarshal.Read<FrameHeader>(old));
-            return old;
-        };
-        cluster.RunWithLeases(2_000);
-        Assert.All(cluster.Hubs, hub => Assert.Equal(0, hub.Meters.RefusedFrames));
     }
 }

@@ -8,7 +8,7 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>
 /// Nodes are replaced by those of the next version, one after the other, under load. This version imitates the old one, and uses only
-/// level 1. <see cref="Soak.ReleaseUpgradeTests"/> starts from a real release.
+/// its level. <see cref="Soak.ReleaseUpgradeTests"/> starts from a real release.
 /// </summary>
 [Collection(Scenario.Collection)]
 [Trait("Tier", "2")]
@@ -39,7 +39,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
             await node.ReadyAsync();
         }
 
-        await UntilRaisedAsync(cluster, "broker 3 speaks 1");
+        await UntilRaisedAsync(cluster, "broker 3 speaks 8");
         NodeProcess other = cluster.Add(3, name: "-empty");
         other.Start();
         await other.ReadyAsync();

@@ -50,18 +50,17 @@ public sealed class ReleasedBackupTests : IAsyncLifetime
     [InlineData(Level6)]
     [InlineData(Level7)]
     [InlineData(Level8)]
-    public async Task An_upgraded_broker_goes_on_with_its_store_and_writes_checksums_only_from_level_7_on(string release)
+    public async Task An_upgraded_broker_goes_on_with_its_store(string release)
     {
         await ReleasedFolder.StartAsync(_broker, release);
         await ChronikAsync("topic create added -c remote.storage.enable=true");
         await ChronikAsync("produce added", "described\n");
         await CopiedAsync("described");
         await WriteAsync("upgraded");
-        Assert.Equal(release is Level7 or Level8, StoreHas("cluster", "checksum"));
+        Assert.True(StoreHas("cluster", "checksum"));
 
         await ChronikAsync($"cluster level {FeatureLevel.Newest}");
         await WriteAsync("raised");
-        await Eventually.TrueAsync(() => StoreHas("cluster", "checksum"));
         await ChronikAsync("cluster verify");
 
         _broker.Kill();

@@ -35,11 +35,10 @@ public sealed class ReleasedDataTests
     }
 
     [Fact]
-    public async Task Features_of_a_higher_level_are_refused_with_advice_until_it_is_raised()
+    public async Task A_migrated_folder_has_all_features_and_keeps_its_records()
     {
         await using BrokerProcess broker = new();
         await ReleasedFolder.StartAsync(broker, "0.1-stopped");
-        using HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{broker.HttpPort}") };
         using IAdminClient admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.Bootstrap }).Build();
         TopicSpecification compacted = new()
         {
@@ -48,25 +47,6 @@ public sealed class ReleasedDataTests
             ReplicationFactor = 1,
             Configs = new() { ["cleanup.policy"] = "compact" },
         };
-        foreach (int level in new[] { 1, 2 })
-        {
-            if (level > 1) await RaiseAsync(level);
-            CreateTopicsException refused = await Assert.ThrowsAsync<CreateTopicsException>(() => admin.CreateTopicsAsync([compacted]));
-            Assert.Contains("chronik cluster level 3", refused.Results[0].Error.Reason, StringComparison.Ordinal);
-            IncrementalAlterConfigsException altered =
-                await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() => admin.IncrementalAlterConfigsAsync(new()
-                {
-                    [new() { Type = ResourceType.Topic, Name = "plain" }] =
-                    [new() { Name = "cleanup.policy", Value = "compact", IncrementalOperation = AlterConfigOpType.Set }],
-                }));
-            Assert.Contains("chronik cluster level 3", altered.Results[0].Error.Reason, StringComparison.Ordinal);
-            using IProducer<string, string> early = Producer(broker, "early");
-            Assert.ThrowsAny<KafkaException>(() => early.InitTransactions(Eventually.Timeout));
-            using IProducer<string, string> plain = Producer(broker, null);
-            await plain.ProduceAsync("new", new() { Key = "k", Value = "v" });
-        }
-
-        await RaiseAsync(3);
         await admin.CreateTopicsAsync([compacted]);
         using (IProducer<string, string> producer = Producer(broker, "t"))
         {
@@ -87,12 +67,6 @@ public sealed class ReleasedDataTests
         Assert.Equal((Records, Expected), Digest(consumer));
         consumer.Assign(new TopicPartitionOffset("compacted", 0, Offset.Beginning));
         Assert.Equal("v"u8.ToArray(), consumer.Consume(Eventually.Timeout)?.Message.Value);
-
-        async Task RaiseAsync(int level)
-        {
-            using HttpResponseMessage answer = await http.PostAsync(new Uri($"/cluster/level?level={level}", UriKind.Relative), null);
-            Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
-        }
     }
 
     private static IProducer<string, string> Producer(BrokerProcess broker, string? transactionalId) =>

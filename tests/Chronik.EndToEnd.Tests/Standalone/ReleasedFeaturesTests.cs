@@ -46,7 +46,6 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
         await AssertRecordsAsync("2a0b163e05ffb21a", "3769dc170535077b", "large", "accounts", "due", "later", "dlq.jobs");
         await AssertUsersAndGroupsAsync();
         Assert.Equal(HttpStatusCode.OK, await RegisterUnfitDefaultAsync());
-        await ChronikAsync($"cluster level {FeatureLevel.Newest}");
         Assert.Contains("schedule.id.scope\tpartition", await ChronikAsync("topic config later"), StringComparison.Ordinal);
     }
 

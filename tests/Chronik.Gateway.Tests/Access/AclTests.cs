@@ -283,7 +283,6 @@ public sealed class AclTests
     private static async Task<GatewayHost> StartAsync(AccessMode mode, params AclRule[] rules)
     {
         GatewayHost host = await GatewayHost.StartAsync(settings: new GatewaySettings { Access = new AccessSettings { Mode = mode } });
-        host.Node.Apply(new LevelChanged(FeatureLevel.Secured));
         host.Node.CreateTopic("open");
         host.Node.CreateTopic("secret");
         foreach (AclRule rule in rules) host.Node.Apply(new AclAdded(rule));

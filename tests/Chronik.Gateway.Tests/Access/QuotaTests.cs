@@ -82,7 +82,6 @@ public sealed class QuotaTests
     {
         await using GatewayHost host = await GatewayHost.StartAsync(time: new FakeTimeProvider());
         host.Node.CreateTopic("t");
-        host.Node.Apply(new LevelChanged(FeatureLevel.Newest));
         host.Node.CreateTopic("later", 1, KeyValuePair.Create("schedule.target", (string?)"t"));
         Set(host, Anonymous, QuotaKeys.ProducerByteRate, 10_000);
         using KafkaClient client = await host.ConnectAsync();

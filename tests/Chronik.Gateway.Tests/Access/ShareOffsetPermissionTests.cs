@@ -17,7 +17,6 @@ public sealed class ShareOffsetPermissionTests
     public async Task A_named_topic_is_refused_and_an_unnamed_one_is_left_out()
     {
         await using GatewayHost host = await GatewayHost.StartAsync(access: node => new HidingAccess(node));
-        host.Node.Apply(new LevelChanged(FeatureLevel.Secured));
         host.Node.Coordinator = (group, request, _) =>
         {
             DescribeShareGroupOffsetsResponse answer = new() { Groups = [new() { GroupId = group }] };

@@ -172,7 +172,6 @@ public sealed class FollowerReadTests
     public async Task A_leader_sends_a_consumer_to_the_furthest_replica_in_its_rack()
     {
         await using GatewayHost host = await GatewayHost.StartAsync(settings: new GatewaySettings { Rack = "a", DataCenter = "here" });
-        host.Node.Apply(new LevelChanged(FeatureLevel.Compacting));
         foreach ((int id, string rack) in new[] { (8, "b"), (9, "b"), (10, "c") })
             host.Node.Reachable.Add(host.Node.AddBroker(id, rack, dataCenter: "there"));
         host.Node.CreateTopic("t");
@@ -190,7 +189,7 @@ public sealed class FollowerReadTests
         Assert.Equal(9, await PreferredAsync("there"));
         Assert.Equal(-1, await PreferredAsync("")); // The client's rack is unknown.
         Assert.Equal(-1, await PreferredAsync("c")); // The replica there is not in sync.
-        host.Node.ServesNoReads.Add(new NodeId(9)); // The node is stopping, or too old.
+        host.Node.ServesNoReads.Add(new NodeId(9)); // The node is stopping.
         Assert.Equal(8, await PreferredAsync("b", offset: 1));
         Assert.Equal(-1, await PreferredAsync("b", offset: 2)); // That replica does not have the record yet.
         host.Node.Reachable.Remove(new NodeId(8));
@@ -241,9 +240,6 @@ public sealed class FollowerReadTests
         }
 
         Assert.Equal(0, host.Node.Confirmations);
-        host.Node.Older.Add(Leader);
-        host.Node.Fitness = new FitnessReport(UnfitReason.SlowDisk, "ill");
-        Assert.Equal((KafkaError.None, 2L, -1), await AskAsync(host, client, 12));
     }
 
     [Theory]

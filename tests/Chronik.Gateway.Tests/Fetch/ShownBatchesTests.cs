@@ -142,21 +142,6 @@ public sealed class ShownBatchesTests : IAsyncLifetime, IDisposable
             Assert.Equal(end, (await client.CallAsync(fetch, version)).Responses[0].Partitions[0].HighWatermark);
     }
 
-    [Theory]
-    [InlineData(FeatureLevel.Recoverable, Gap + 1)]
-    [InlineData(FeatureLevel.Verifiable, 1)]
-    public async Task A_jump_is_hidden_once_all_brokers_are_upgraded(int newestLevel, long end)
-    {
-        Append("rJ");
-        RegisterBroker other = new(new NodeId(8), [new BrokerEndpoint("PLAINTEXT", "localhost", 9093)], null)
-        {
-            Protocol = new ProtocolVersions(FeatureLevel.Oldest, newestLevel),
-        };
-        await _host.Node.SubmitAsync(other, TimeSpan.Zero);
-
-        Assert.Equal((end, end), ((await FetchAsync(0)).HighWatermark, await ListEndAsync()));
-    }
-
     [Fact]
     public async Task An_empty_batch_does_not_end_the_wait_of_an_older_client()
     {

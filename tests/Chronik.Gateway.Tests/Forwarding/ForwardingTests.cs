@@ -228,7 +228,6 @@ public sealed class ForwardingTests
             Pair pair = new(
                 await GatewayHost.StartAsync(settings: settings, time: time),
                 await GatewayHost.StartAsync(settings: settings, time: time, connected: connection => connection.Features.Set(listener)));
-            if (logins is not null) pair.Far.Node.Apply(new LevelChanged(FeatureLevel.Secured));
             pair.Near.Node.CreateTopic("here");
             NodeId leader = pair.Near.Node.AddBroker(8, at: pair.Far.Endpoint);
             pair.Near.Node.Reachable.Add(leader);

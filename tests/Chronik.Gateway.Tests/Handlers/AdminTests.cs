@@ -110,7 +110,6 @@ public sealed class AdminTests
     public async Task Groups_and_client_metrics_have_configs()
     {
         await using GatewayHost host = await GatewayHost.StartAsync();
-        await host.Node.SubmitAsync(new ChangeLevel(FeatureLevel.Newest), TimeSpan.Zero);
         using KafkaClient client = await host.ConnectAsync();
         IncrementalAlterConfigsRequest set = new()
         {

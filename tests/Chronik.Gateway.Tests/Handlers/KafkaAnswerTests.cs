@@ -20,18 +20,6 @@ public sealed class KafkaAnswerTests
     }
 
     [Fact]
-    public async Task A_refused_transaction_coordinator_is_a_final_error_for_clients()
-    {
-        await using GatewayHost host = await GatewayHost.StartAsync();
-        using KafkaClient client = await host.ConnectAsync();
-        string reason = $"transactions need {FeatureLevel.HowToReach(3, 1)}";
-        FindCoordinatorResponse java = await client.CallAsync(new FindCoordinatorRequest { CoordinatorKeys = ["x"], KeyType = 1 }, 6);
-        Assert.Equal(((short)KafkaError.InvalidRequest, reason), (java.Coordinators[0].ErrorCode, java.Coordinators[0].ErrorMessage));
-        FindCoordinatorResponse librdkafka = await client.CallAsync(new FindCoordinatorRequest { Key = "x", KeyType = 1 }, 2);
-        Assert.Equal(((short)KafkaError.TransactionalIdAuthorizationFailed, reason), (librdkafka.ErrorCode, librdkafka.ErrorMessage));
-    }
-
-    [Fact]
     public async Task Offsets_of_partitions_that_do_not_exist_are_not_deleted_silently()
     {
         await using GatewayHost host = await GatewayHost.StartAsync();

@@ -50,7 +50,6 @@ public sealed class ReadKeyTests
     private async Task<GatewayHost> StartFollowerAsync()
     {
         GatewayHost host = await GatewayHost.StartAsync();
-        host.Node.Apply(new LevelChanged(FeatureLevel.Newest));
         host.Node.CreateTopic("t", 1, KeyValuePair.Create(TopicConfigs.KeyIndex, (string?)"on"));
         host.Node.Show("t", view => view with { IsLeader = false, Leader = new NodeId(8), Keys = _index });
         await ReplicateAsync(host, "old");

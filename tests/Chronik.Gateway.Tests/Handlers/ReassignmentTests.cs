@@ -73,7 +73,6 @@ public sealed class ReassignmentTests
     private static async Task<GatewayHost> StartAsync()
     {
         GatewayHost host = await GatewayHost.StartAsync();
-        host.Node.Apply(new LevelChanged(FeatureLevel.Operable));
         host.Node.CreateTopic("t");
         host.Node.AddBroker(8);
         host.Node.AddBroker(9);

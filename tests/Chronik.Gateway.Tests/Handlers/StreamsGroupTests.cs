@@ -15,11 +15,6 @@ public sealed class StreamsGroupTests
         await using GatewayHost host = await GatewayHost.StartAsync();
         using KafkaClient client = await host.ConnectAsync();
         StreamsGroupHeartbeatRequest heartbeat = new() { GroupId = "g", MemberId = "m" };
-        Assert.Equal((short)KafkaError.UnsupportedVersion, (await client.CallAsync(heartbeat, 0)).ErrorCode);
-        await host.Node.SubmitAsync(new ChangeLevel(FeatureLevel.RecordAware), TimeSpan.Zero);
-        heartbeat.InstanceId = "static";
-        Assert.Contains("needs chronik.level 6", (await client.CallAsync(heartbeat, 0)).ErrorMessage);
-        await host.Node.SubmitAsync(new ChangeLevel(FeatureLevel.Newest), TimeSpan.Zero);
         host.Node.Coordinator = (_, request, _) => Task.FromResult<IResponseMessage?>(request switch
         {
             StreamsGroupHeartbeatRequest => new StreamsGroupHeartbeatResponse

@@ -20,25 +20,25 @@ public sealed class UpdateFeaturesTests
         using KafkaClient client = await host.ConnectAsync();
         if (version >= 1)
         {
-            Assert.Equal((KafkaError.None, null), await UpdateAsync(client, version, 2, validateOnly: true));
-            Assert.Equal(1, host.Node.Metadata.Level);
+            Assert.Equal((KafkaError.None, null), await UpdateAsync(client, version, 9, validateOnly: true));
+            Assert.Equal(8, host.Node.Metadata.Level);
         }
 
-        Assert.Equal((KafkaError.None, null), await UpdateAsync(client, version, 2));
-        Assert.Equal(2, host.Node.Metadata.Level);
-        Assert.Equal((KafkaError.None, null), await UpdateAsync(client, version, 2)); // The cluster already has this level.
-        (KafkaError error, string? message) = await UpdateAsync(client, version, 1, type: SafeDowngrade);
+        Assert.Equal((KafkaError.None, null), await UpdateAsync(client, version, 9));
+        Assert.Equal(9, host.Node.Metadata.Level);
+        Assert.Equal((KafkaError.None, null), await UpdateAsync(client, version, 9)); // The cluster already has this level.
+        (KafkaError error, string? message) = await UpdateAsync(client, version, 8, type: SafeDowngrade);
         Assert.Equal(KafkaError.InvalidUpdateVersion, error);
-        Assert.Contains("The cluster is at 2", message, StringComparison.Ordinal);
+        Assert.Contains("The cluster is at 9", message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(FeatureLevel.Name, 2, 0, "does not support the given upgrade type")]
-    [InlineData(FeatureLevel.Name, 2, 4, "does not support the given upgrade type")]
-    [InlineData(FeatureLevel.Name, 2, SafeDowngrade, "Can't downgrade to a newer version")]
-    [InlineData(FeatureLevel.Name, 2, UnsafeDowngrade, "Can't downgrade to a newer version")]
-    [InlineData(FeatureLevel.Name, 0, UnsafeDowngrade, "The controller speaks 1 to 9")]
-    [InlineData(FeatureLevel.Name, 10, Upgrade, "The controller speaks 1 to 9")]
+    [InlineData(FeatureLevel.Name, 9, 0, "does not support the given upgrade type")]
+    [InlineData(FeatureLevel.Name, 9, 4, "does not support the given upgrade type")]
+    [InlineData(FeatureLevel.Name, 9, SafeDowngrade, "Can't downgrade to a newer version")]
+    [InlineData(FeatureLevel.Name, 9, UnsafeDowngrade, "Can't downgrade to a newer version")]
+    [InlineData(FeatureLevel.Name, 0, UnsafeDowngrade, "The controller speaks 8 to 9")]
+    [InlineData(FeatureLevel.Name, 10, Upgrade, "The controller speaks 8 to 9")]
     [InlineData("metadata.version", 2, Upgrade, "unknown; only chronik.level can be updated")]
     public async Task Impossible_updates_are_refused_with_the_reason(string feature, short level, sbyte type, string reason)
     {
@@ -52,7 +52,7 @@ public sealed class UpdateFeaturesTests
             Assert.Contains(reason, message, StringComparison.Ordinal);
         }
 
-        Assert.Equal(1, host.Node.Metadata.Level);
+        Assert.Equal(8, host.Node.Metadata.Level);
     }
 
     [Fact]
@@ -61,10 +61,10 @@ public sealed class UpdateFeaturesTests
         await using GatewayHost host = await GatewayHost.StartAsync();
         host.Node.Apply(new BrokerRegistered(new NodeId(8), [new BrokerEndpoint("PLAINTEXT", "old", 1)], null));
         using KafkaClient client = await host.ConnectAsync();
-        (KafkaError error, string? message) = await UpdateAsync(client, 2, 2);
+        (KafkaError error, string? message) = await UpdateAsync(client, 2, 9);
         Assert.Equal(KafkaError.InvalidUpdateVersion, error);
         Assert.Contains("broker 8 speaks 1", message, StringComparison.Ordinal);
-        Assert.Equal(1, host.Node.Metadata.Level);
+        Assert.Equal(8, host.Node.Metadata.Level);
     }
 
     private static async Task<(KafkaError Error, string? Message)> UpdateAsync(

@@ -74,7 +74,6 @@ public sealed class ShareTurnTests
         await using ShareRig rig = await ShareRig.StartAsync();
         KafkaClient member = await rig.ConnectAsync();
         await rig.FetchAsync(member);
-        rig.Host.Node.Apply(new LevelChanged(FeatureLevel.Secured));
         ConfigReplacement config = new(new(ConfigResourceKind.Group, "g"), [new("share.partition.max.record.locks", "100")]);
         await rig.Host.Node.SubmitAsync(new AlterConfigs([config]), Eventually.Timeout);
         Task<ShareFetchResponse> fetch = rig.FetchAsync(member, records: 400, LongMs);

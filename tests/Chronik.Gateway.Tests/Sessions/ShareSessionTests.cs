@@ -191,7 +191,6 @@ public sealed class ShareSessionTests
     public async Task A_refused_acknowledgement_harms_neither_other_partitions_nor_the_session(sbyte type, KafkaError error, string reason)
     {
         await using GatewayHost host = await GatewayHost.StartAsync();
-        host.Node.Apply(new LevelChanged(FeatureLevel.Secured));
         Guid topic = host.Node.CreateTopic("t", partitions: 2).Id.Value;
         ConfigReplacement config = new(new(ConfigResourceKind.Group, "g"), [new("share.renew.acknowledge.enable", "false")]);
         Assert.Equal(KafkaError.None, (await host.Node.SubmitAsync(new AlterConfigs([config]), Eventually.Timeout))[0].Error);

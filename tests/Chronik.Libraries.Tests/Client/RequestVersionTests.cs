@@ -61,6 +61,6 @@ public sealed class RequestVersionTests(BrokerFixture broker) : IClassFixture<Br
 
         ClientException refusal = await Assert.ThrowsAsync<ClientException>(() => Admin.Schedules.RequireAsync(cluster, "unscheduled"));
 
-        Assert.EndsWith("Schedules need a Chronik cluster of level 5 or higher.", refusal.Message, StringComparison.Ordinal);
+        Assert.EndsWith("Only Chronik has schedules.", refusal.Message, StringComparison.Ordinal);
     }
 }

@@ -84,24 +84,17 @@ public sealed class OrderStartTests(BrokerFixture broker) : IClassFixture<Broker
         Assert.Contains("OrderByKey contradicts share.ordering=none", refusal.Message);
     }
 
-    [Theory]
-    [InlineData(true, "the brokers do not know share.ordering")]
-    [InlineData(false, "run: chronik cluster level 8")]
-    public async Task An_older_cluster_fails_the_start_before_the_group_changes(bool lacksSetting, string cause)
+    [Fact]
+    public async Task A_cluster_without_the_setting_fails_the_start_before_the_group_changes()
     {
-        EditingDialer older = new(_queue.Servers, (_, answer) =>
-        {
-            // In ApiVersions, the last feature is the cluster's, and its level follows its name in two bytes.
-            if (lacksSetting) EditingDialer.Hide(answer, "share.ordering"u8);
-            else if (answer.LastIndexOf("chronik.level"u8) is >= 0 and int at) answer[at + "chronik.level".Length + 1] = 7;
-        });
+        EditingDialer older = new(_queue.Servers, (_, answer) => EditingDialer.Hide(answer, "share.ordering"u8));
         using KafkaCluster cluster = new(older, Eventually.Timeout, default);
         GroupOrder order = new(Name);
         GroupSetup setup = new(Name, Name, new Dictionary<string, string>(), user: null, Assert.Fail) { Order = order };
         foreach (Func<Task> start in (Func<Task>[])[() => setup.ApplyAsync(cluster), () => order.RequireAsync(cluster, Assert.Fail)])
         {
             ClientException refusal = await Assert.ThrowsAsync<ClientException>(start);
-            Assert.Contains(cause, refusal.Message);
+            Assert.Contains("the brokers do not know share.ordering", refusal.Message);
             Assert.False(refusal.IsRetriable());
         }
 

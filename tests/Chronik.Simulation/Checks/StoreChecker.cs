@@ -59,7 +59,7 @@ internal sealed class StoreChecker
             bool isNeeded = Partitions.Any(group => Of(group).Needs(key));
             if (isNeeded) throw new SimulationFailure($"{key} is deleted, and is needed");
             long? kept = bucket.Clock() - Partitions.Where(group => group.FirstConfig.EraseMs is null).Max(one => Of(one).DroppedAt(key));
-            if (kept < sim.Parameters.Store!.KeepMicros && sim.Parameters.Level >= FeatureLevel.Recoverable)
+            if (kept < sim.Parameters.Store!.KeepMicros)
                 throw new SimulationFailure($"{key} is deleted {kept / 1e6} s after its records, sooner than keep-deleted allows");
         };
     }

@@ -134,7 +134,7 @@ internal sealed class ScheduleChecker
         _lastNamedAt[id] = _sim.Now;
         if (!_byId.Remove(id, out Scheduled? old)) return;
         bool mayBeRepeated = isReplacement && old.DueMs <= appendedMs;
-        bool isOnlyReused = mayBeRepeated && old.Arrivals.Count >= old.Owed && _sim.Parameters.Level >= FeatureLevel.Recoverable;
+        bool isOnlyReused = mayBeRepeated && old.Arrivals.Count >= old.Owed;
         if (!isOnlyReused) Cancel(old, isCertain: !mayBeRepeated);
     }
 

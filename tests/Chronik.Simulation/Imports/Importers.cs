@@ -61,13 +61,13 @@ internal sealed class Importers : IWorkload
         if (IsFinished) return;
         for (int importer = 0; importer < _ends.Length; importer++) Send(importer);
         if (!_mayFinish) return;
-        _sim.AtLeader(0, _random, controller => controller.Commands.Submit(FinishAt(controller.Metadata!.Image.Level)));
+        _sim.AtLeader(0, _random, controller => controller.Commands.Submit(Finish()));
     }
 
-    private IncrementalAlterConfigs FinishAt(int level)
+    private IncrementalAlterConfigs Finish()
     {
-        List<ConfigChange> changes = [new(ImportConfigs.Source, ConfigOperation.Delete, null)];
-        if (level >= FeatureLevel.ImportNotes) changes.Add(new(ImportConfigs.Ends, ConfigOperation.Set, $"{_source.End}"));
+        List<ConfigChange> changes =
+            [new(ImportConfigs.Source, ConfigOperation.Delete, null), new(ImportConfigs.Ends, ConfigOperation.Set, $"{_source.End}")];
         return new([new ConfigAlteration(ConfigResource.OfTopic(Topics.Imported), changes)]);
     }
 

@@ -29,11 +29,9 @@ public sealed class ClockTests
     public void A_leader_that_trusts_its_own_clock_delivers_early() =>
         Assert.Equal(2, Deliveries(Parameters.Calm(1), Year, restarts: false, Plant.Find(OwnPlants[0])));
 
-    [Theory]
-    [InlineData(1, FeatureLevel.Newest)]
-    [InlineData(3, FeatureLevel.RecordAware)]
-    public void A_node_that_can_learn_no_other_clock_uses_its_own(int nodes, int level) =>
-        Assert.Equal(2, Deliveries(Parameters.Calm(1, nodes) with { Level = level }, Year, restarts: true));
+    [Fact]
+    public void A_node_that_can_learn_no_other_clock_uses_its_own() =>
+        Assert.Equal(2, Deliveries(Parameters.Calm(1, 1), Year, restarts: true));
 
     [Fact]
     public void A_node_that_starts_without_contact_expires_nothing_until_it_hears_another()

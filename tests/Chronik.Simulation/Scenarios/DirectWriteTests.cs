@@ -7,7 +7,7 @@ namespace Chronik.Simulation.Scenarios;
 /// <summary>Batches that are written only to their segments. <see cref="PlantTests"/> has the other planted faults.</summary>
 public sealed class DirectWriteTests
 {
-    public static readonly string[] OwnPlants = ["IgnoreReferenced", "ReferAtAnyLevel", "OverwritePlaced", "IgnoreFailedSync"];
+    public static readonly string[] OwnPlants = ["IgnoreReferenced", "OverwritePlaced", "IgnoreFailedSync"];
 
     private static readonly Parameters Direct = Parameters.Calm(1, nodes: 1) with
     {
@@ -34,16 +34,13 @@ public sealed class DirectWriteTests
         Assert.Equal(isKept, node.RecoveredBytes <= options.WalMaxBytes + options.WalFileBytes);
     }
 
-    [Theory]
-    [InlineData(FeatureLevel.Secured, null, true)]
-    [InlineData(FeatureLevel.Compacting, null, false)]
-    [InlineData(FeatureLevel.Compacting, "ReferAtAnyLevel", true)]
-    public void Only_level_4_has_references(int level, string? plant, bool refers)
+    [Fact]
+    public void Large_batches_are_only_referred_to_in_the_WAL()
     {
-        using Scenario scenario = new(Direct with { Level = level, WalFileBytes = 8 << 20 }, plant is null ? null : Plant.Find(plant));
+        using Scenario scenario = new(Direct with { WalFileBytes = 8 << 20 });
         scenario.Sim.RunFor(2_000_000);
         scenario.Produce(20, valueBytes: 100_000);
-        Assert.Equal(refers, scenario.Nodes[0].Storage!.Wal.SizeBytes < 1_000_000);
+        Assert.True(scenario.Nodes[0].Storage!.Wal.SizeBytes < 1_000_000);
     }
 
     [Fact]

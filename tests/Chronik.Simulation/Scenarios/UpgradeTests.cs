@@ -10,7 +10,7 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class UpgradeTests
 {
     private static readonly ProtocolVersions Old = new(FeatureLevel.Oldest, FeatureLevel.Oldest);
-    private static readonly ProtocolVersions New = new(FeatureLevel.Oldest, FeatureLevel.Operable);
+    private static readonly ProtocolVersions New = ProtocolVersions.Current;
 
     [Fact]
     public void A_rolling_upgrade_can_be_reverted_until_the_level_is_raised() => Scenario.Each(10, seed =>
@@ -27,28 +27,26 @@ public sealed class UpgradeTests
         });
         for (int group = 0; group <= 3; group++) scenario.AwaitLeader(group);
         scenario.Sim.Clients.Begin();
-        ChangeLevel raise = new(FeatureLevel.Operable);
+        ChangeLevel raise = new(FeatureLevel.Newest);
         Replace(0, New);
         Replace(1, New);
         Replace(0, Old);
         Replace(2, New);
         Replace(0, New);
 
-        // One node still has the old version, so the cluster must write nothing that it cannot read.
+        // One node still has the old version, so the level stays.
         ImmutableArray<NodeId> before = scenario.Placement().Replicas;
         NodeId[] target = [.. scenario.Nodes.Select(node => node.Self).Except(before), .. before.Skip(1)];
         AlterReassignments move = new([new Reassignment(Topics.Data, 0, target)]);
         ReplicaHost controller = scenario.AwaitLeader(0);
         controller.Node.Do(() => controller.Commands.Submit(raise));
-        controller.Node.Do(() => controller.Commands.Submit(move));
         scenario.Sim.RunFor(2_000_000);
         Assert.Equal(FeatureLevel.Oldest, scenario.Image().Level);
-        Assert.False(scenario.Placement().IsMoving);
 
         Replace(3, New);
-        scenario.Ask(raise, image => image.Level == FeatureLevel.Operable);
+        scenario.Ask(raise, image => image.Level == FeatureLevel.Newest);
         scenario.Ask(move, image => image.Find(scenario.Sim.Groups[Scenario.Partition].Id)!.Replicas.SequenceEqual(target));
-        scenario.Until(() => scenario.Nodes.All(node => node.Metadata.Level == FeatureLevel.Operable), "level everywhere");
+        scenario.Until(() => scenario.Nodes.All(node => node.Metadata.Level == FeatureLevel.Newest), "level everywhere");
 
         // After that, no node can return to the old version, because its disk has the new level.
         Node late = scenario.Nodes[2];

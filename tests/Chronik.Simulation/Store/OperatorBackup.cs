@@ -28,7 +28,7 @@ internal sealed class OperatorBackup(Simulation sim, SimRandom random)
     {
         if (_running is not null && sim.Nodes.Any(node => node.Store == _running)) return;
         Node node = random.Pick(sim.Nodes);
-        if (node.Services?.Context.Metadata.Image.Level is not >= FeatureLevel.Verifiable) return;
+        if (node.Services?.Context.Metadata.Image.Level is not >= FeatureLevel.Oldest) return;
         Dictionary<Group, long> before = Restore.Committed();
         _running = node.Store!;
         _running.Start(stopped =>

@@ -32,8 +32,9 @@ internal sealed class OperatorRestore(Simulation lost, string clusterId)
     public RestorePlan Run()
     {
         Decide(new RegisterBroker(_context.Self, [new BrokerEndpoint("PLAINTEXT", "localhost", 9092)], null));
-        Repeat(new RestoreRequest(IsDry: Fault != ShellFault.ClaimInDryRun, IsForced: true), isReadOnly: true);
+        RestorePlan dry = Repeat(new RestoreRequest(IsDry: Fault != ShellFault.ClaimInDryRun, IsForced: true), isReadOnly: true);
         if (_image.Topics.Count > 0) throw new SimulationFailure("a dry run creates topics");
+        if (Fault == ShellFault.RestoreWithoutGap) ClaimWith(dry.MapPartitions((_, partition) => partition with { Skipped = null }));
         bool isExact = lost.Parameters.Store!.RestoresExactly && lost.Store!.Check.Restore.HasPoint;
         RestoreTarget target = isExact ? RestoreTarget.Exact : RestoreTarget.Point;
         RestorePlan plan = Repeat(new RestoreRequest(IsForced: true, Target: target), isReadOnly: false);
@@ -57,7 +58,7 @@ internal sealed class OperatorRestore(Simulation lost, string clusterId)
         if (last.Owner.ClusterId == identity.ClusterId) return;
         if (sim.Plant.Shell == ShellFault.InheritWithoutPlan)
         {
-            last.Replace(identity.ClusterId, sim.Parameters.Level, plan: null, default);
+            last.Replace(identity.ClusterId, plan: null, default);
             return;
         }
 
@@ -73,11 +74,16 @@ internal sealed class OperatorRestore(Simulation lost, string clusterId)
     private static MetadataImage Formed(string id, int level) =>
         MetadataImage.Empty.Apply(new LevelChanged(level), KafkaOffset.Zero).Apply(new ClusterFormed(id), KafkaOffset.Zero);
 
+    /// <summary>The restore then counts as a repetition, and follows this plan.</summary>
+    private void ClaimWith(RestorePlan plan) =>
+        LastOwner.ReadFrom(new OperatorStore(lost.Store!.Bucket, random: null, isReadOnly: false), default)
+            .Replace(clusterId, plan, default);
+
     /// <summary>The operator tries again until the store has answered every request.</summary>
     private RestorePlan Repeat(RestoreRequest request, bool isReadOnly)
     {
         PublishedMetadata metadata = new();
-        metadata.Set(Fault == ShellFault.RestoreWithoutGap ? Formed(clusterId, FeatureLevel.Recoverable - 1) : _image, new KafkaOffset(1));
+        metadata.Set(_image, new KafkaOffset(1));
         ObjectStoreOptions options = new(new OperatorStore(lost.Store!.Bucket, _random, isReadOnly)) { Transfers = 1 };
         ClusterRestore restore = new(options, metadata, (command, _) => Task.FromResult(Decide(WithPlant((RestoreTopics)command))));
         while (true)

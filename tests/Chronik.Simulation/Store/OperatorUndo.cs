@@ -96,7 +96,7 @@ internal sealed class OperatorUndo(Simulation sim, SimRandom random)
 
     private void Plan(Node node)
     {
-        if (node.Services?.Context.Metadata.Image.Level is not >= FeatureLevel.Recoverable || !sim.Store!.Check.IsWhole) return;
+        if (node.Services?.Context.Metadata.Image.Level is not >= FeatureLevel.Oldest || !sim.Store!.Check.IsWhole) return;
         List<Group> candidates = sim.Groups.FindAll(group => group.Topic == Topics.Data);
         TopicRestoreRequest request = new(Topics.Data, Topics.Undone) { Id = random.Pick(candidates).Id.Topic.Value };
         _namedBefore = candidates.ToDictionary(group => group.Id, group => sim.Store.Check.Of(group).EverNamed.ToArray());

@@ -183,7 +183,7 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
     {
         _scheduler ??= CreateScheduler();
         PlanRun((long)Math.Ceiling(_scheduler.Run().TotalMicroseconds) + 1);
-        HasNothingPending = _node.Services!.Context.Level >= FeatureLevel.Recoverable && Status!.MeasureLag().Bytes == 0;
+        HasNothingPending = Status!.MeasureLag().Bytes == 0;
         if (!HasNothingPending) return;
         _sim.Store!.Check.ShowsNothingPending(_node);
         _sim.Store.Backup.CheckStatus(_node);

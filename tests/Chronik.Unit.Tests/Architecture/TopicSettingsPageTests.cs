@@ -68,13 +68,9 @@ public sealed partial class TopicSettingsPageTests
         does not check them.
         `chronik topic restore` checks only that the topic suits its new name: as a schedule's target, a dead-letter topic or `_schemas`.
 
-        {string.Join("\n\n", CurrentRules().GroupBy(HeadingOf).OrderByDescending(rules => rules.Count()).Select(RuleList))}
+        {string.Join("\n\n", TopicRules.All.GroupBy(HeadingOf).OrderByDescending(rules => rules.Count()).Select(RuleList))}
 
         """;
-
-    /// <summary>The rules for lower levels are in docs/operate/upgrades.md, because a new cluster never meets them.</summary>
-    private static IEnumerable<TopicRule> CurrentRules() =>
-        TopicRules.All.Where(rule => !rule.Doc.StartsWith("Below level", StringComparison.Ordinal));
 
     private static TopicChangeKind HeadingOf(TopicRule rule) => rule.Kinds & ~TopicChangeKind.Undo;
 

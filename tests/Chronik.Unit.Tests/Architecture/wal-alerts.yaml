@@ -10,20 +10,18 @@ tests:
       - {eval_time: 17m, expr: *firing, exp_samples: [{labels: '{alertname="ChronikWalSlowsWrites", instance="behind"}', value: 1}]}
       - {eval_time: 30m, expr: *firing, exp_samples: []}
 
-  # The threshold follows each node's bound. The node "old" does not tell its own.
+  # The threshold follows each node's bound.
   - interval: 1m
     input_series:
       - {series: 'chronik_wal_size_bytes{job="chronik", instance="large"}', values: 3000000000x20}
       - {series: 'chronik_wal_bound_bytes{job="chronik", instance="large"}', values: 8000000000x20}
       - {series: 'chronik_wal_size_bytes{job="chronik", instance="small"}', values: 1000000000x20}
       - {series: 'chronik_wal_bound_bytes{job="chronik", instance="small"}', values: 600000000x20}
-      - {series: 'chronik_wal_size_bytes{job="chronik", instance="old"}', values: 3000000000x20}
     promql_expr_test:
       - eval_time: 17m
         expr: *firing
         exp_samples:
           - {labels: '{alertname="ChronikWalGrows", instance="small"}', value: 1}
-          - {labels: '{alertname="ChronikWalGrows", instance="old"}', value: 1}
 
   # The operator deletes the folder set-aside in minute 6.
   - interval: 1m

@@ -20,16 +20,7 @@ public sealed class AclNetworkTests
     public void A_network_that_no_broker_would_match_is_refused()
     {
         foreach (string host in "10.0.0.0/33 10.1/8 10/8 010.0.0.0/8 10.0.0.0/ /8 ::/129 1::2::3/8 1:2/8 :::/0 g::/8 ::/-1".Split(' '))
-            World.Refused(Create(World.Operable(), host), KafkaError.InvalidRequest, "is no network");
-    }
-
-    [Fact]
-    public void A_network_needs_the_level_at_which_all_brokers_apply_it()
-    {
-        World.Granted(Create(World.Operable(), "10.0.0.0/8"));
-        World old = new(1);
-        old.Do(new ChangeLevel(FeatureLevel.RecordAware));
-        World.Refused(Create(old, "10.0.0.0/8"), KafkaError.InvalidRequest, "chronik.level 6");
+            World.Refused(Create(new World(), host), KafkaError.InvalidRequest, "is no network");
     }
 
     private static ItemResult Create(World world, string host) => world.Do(new CreateAcls(

@@ -10,7 +10,7 @@ public sealed class BalancerTests
     [Fact]
     public void Nine_partitions_need_six_moves_from_three_to_four_brokers()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         world.Create("t", 9, 3);
         Assert.Empty(Balancer.Plan(world.Image, Calm).Moves);
         world.Register(3);
@@ -30,7 +30,7 @@ public sealed class BalancerTests
     [InlineData(0L, 128)]
     public void Several_small_partitions_count_as_one_move(long? bytes, int moves)
     {
-        World world = World.Operable(3);
+        World world = new(3);
         world.Create("t", 600, 1);
         World.Granted(world.Do(new DrainBroker(new NodeId(0), IsDraining: true)).Results.Single());
         TopicId topic = world.Image.Topics["t"].Id;
@@ -43,7 +43,7 @@ public sealed class BalancerTests
     [Fact]
     public void Small_topics_beside_large_ones_are_spread_too()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         world.Create("t", 9, 3);
         world.Create("offsets", 50, 3);
         world.Register(3);
@@ -60,7 +60,7 @@ public sealed class BalancerTests
     [Fact]
     public void Single_steps_reach_the_same_result_as_the_plan()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         world.Create("t", 9, 3);
         world.Register(3);
         MetadataImage image = world.Image;
@@ -79,7 +79,7 @@ public sealed class BalancerTests
     public void Leaderships_can_move_through_a_third_broker()
     {
         // Broker 0 leads too many partitions and shares none with broker 2. Broker 1 shares partitions with both.
-        World world = World.Operable(3);
+        World world = new(3);
         world.Create(World.Assigned("t", [0, 1], [0, 1], [0, 1], [1, 2], [2, 1], [1, 2]));
         world.Create(World.Assigned("u", [0, 1], [2, 1]));
         MetadataImage image = Apply(world.Image, Balancer.Plan(world.Image, Calm).Moves.Where(move => !move.MovesReplica));
@@ -89,7 +89,7 @@ public sealed class BalancerTests
     [Fact]
     public void Small_differences_are_not_balanced()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         world.Create("t", 300, 1);
         MetadataImage image = world.Image;
         TopicImage topic = image.Topics["t"];
@@ -102,7 +102,7 @@ public sealed class BalancerTests
     [Fact]
     public void A_draining_broker_becomes_empty_and_a_down_one_is_not_changed()
     {
-        World world = World.Operable(5);
+        World world = new(5);
         world.Create("t", 20, 3);
         world.Fence(4);
         int held = world.Image.ReplicaCounts[new NodeId(4)];
@@ -115,7 +115,7 @@ public sealed class BalancerTests
     [Fact]
     public void An_unfit_broker_gets_no_replicas_for_balance_or_racks_but_gives_some()
     {
-        World world = World.Operable(0);
+        World world = new(0);
         for (int id = 0; id < 2; id++) World.Granted(world.Register(id, rack: "a"));
         world.Create("t", 12, 2);
         World.Granted(world.Register(2, rack: "b"));
@@ -129,7 +129,7 @@ public sealed class BalancerTests
     [InlineData(false)]
     public void An_unfit_broker_is_the_last_choice_for_a_drain_or_a_higher_factor(bool drains)
     {
-        World world = World.Operable(2);
+        World world = new(2);
         world.Create("t", 6, 2);
         World.Granted(world.Register(2));
         MetadataCommand need = drains ? new DrainBroker(new NodeId(0), IsDraining: true) : new ChangeReplicationFactor("t", 3);
@@ -145,7 +145,7 @@ public sealed class BalancerTests
     [Fact]
     public void Replicas_stuck_on_a_draining_broker_are_listed_and_led_elsewhere()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         world.Create("t", 6, 3);
         World.Granted(world.Do(new DrainBroker(new NodeId(0), IsDraining: true)).Results.Single());
         BalancerPlan plan = Balancer.Plan(world.Image, Calm);
@@ -159,7 +159,7 @@ public sealed class BalancerTests
     [Fact]
     public void A_dead_broker_that_is_removed_is_replaced_although_everything_else_is_paused()
     {
-        World world = World.Operable(4);
+        World world = new(4);
         world.Create("t", 8, 3);
         world.Fence(3);
         World.Granted(world.Do(new DrainBroker(new NodeId(3), IsDraining: true) { ThenRemove = true }).Results.Single());
@@ -171,7 +171,7 @@ public sealed class BalancerTests
     [Fact]
     public void A_move_to_a_lost_broker_is_cancelled_once()
     {
-        World world = World.Operable(4);
+        World world = new(4);
         world.Create(World.Assigned("t", [0, 1, 2], [0, 1, 2]));
         World.Granted(world.Do(new AlterReassignments([new("t", 1, World.Nodes(0, 1, 3))])).Results.Single());
         Assert.Empty(Balancer.Hopeless(world.Image, Calm));
@@ -190,7 +190,7 @@ public sealed class BalancerTests
     [Fact]
     public void Partitions_without_a_majority_are_not_moved()
     {
-        World world = World.Operable(5);
+        World world = new(5);
         world.Create(World.Assigned("t", [0, 1, 2], [0, 1, 2], [0, 1, 2], [0, 1, 2]));
         world.Fence(1);
         world.Fence(2);
@@ -203,7 +203,7 @@ public sealed class BalancerTests
     [Fact]
     public void A_restart_of_a_broker_pauses_balancing()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         world.Create("t", 3, 2);
         Assert.Null(Balancer.WhyPaused(world.Image, Calm));
         Assert.Contains("broker 2 has been down for 7 s", Balancer.WhyPaused(world.Image, Down(TimeSpan.FromSeconds(7))));
@@ -216,12 +216,12 @@ public sealed class BalancerTests
     [Fact]
     public void A_full_broker_gets_no_replicas()
     {
-        World world = World.Operable(2);
+        World world = new(2);
         world.Create("t", 20, 1);
         world.Register(2);
         MetadataImage balanced = Apply(world.Image, Balancer.Plan(world.Image, new() { MaxReplicasPerBroker = 10 }).Moves);
         Assert.Equal([6, 7, 7], balanced.ReplicaCounts.Values.Order());
-        World full = World.Operable(2, new BrokerSettings { MaxPartitionsPerBroker = 10 });
+        World full = new(2, new BrokerSettings { MaxPartitionsPerBroker = 10 });
         full.Create("t", 20, 1);
         full.Register(2);
         World.Granted(full.Do(new DrainBroker(new NodeId(0), IsDraining: true)).Results.Single());
@@ -263,7 +263,7 @@ public sealed class BalancerTests
 
     private static World RandomWorld(Random random)
     {
-        World world = World.Operable(0);
+        World world = new(0);
         int brokers = 2 + random.Next(8);
         int racks = random.Next(5);
         for (int id = 0; id < brokers; id++) world.Register(id, racks == 0 ? null : $"r{random.Next(racks)}");

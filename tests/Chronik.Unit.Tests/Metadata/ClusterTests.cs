@@ -115,10 +115,10 @@ public sealed class ClusterTests
     {
         RegisterBroker newer = new(new NodeId(1), [new BrokerEndpoint("PLAINTEXT", "a", 1)], null)
         {
-            Protocol = new ProtocolVersions(7, 9),
+            Protocol = new ProtocolVersions(9, 10),
         };
-        World.Refused(_world.Do(newer).Results[0], KafkaError.UnsupportedVersion, "7 to 9", "is at 1");
-        World.Granted(_world.Do(newer with { Protocol = new ProtocolVersions(1, 9) }).Results[0]);
+        World.Refused(_world.Do(newer).Results[0], KafkaError.UnsupportedVersion, "9 to 10", "is at 8");
+        World.Granted(_world.Do(newer with { Protocol = new ProtocolVersions(8, 9) }).Results[0]);
     }
 
     [Fact]

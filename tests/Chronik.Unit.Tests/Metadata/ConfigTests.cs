@@ -7,7 +7,7 @@ public sealed class ConfigTests
 {
     private static readonly ConfigResource Topic = ConfigResource.OfTopic("t");
     private static readonly ConfigResource Broker = ConfigResource.OfBroker(new NodeId(0));
-    private readonly World _world = World.Operable();
+    private readonly World _world = new();
 
     public ConfigTests() => _world.Create("t");
 
@@ -264,17 +264,6 @@ public sealed class ConfigTests
         World.Refused(
             _world.Create("other", configs: [("min.compaction.lag.ms", "10"), ("max.compaction.lag.ms", "9")]),
             KafkaError.InvalidConfig, conflict);
-    }
-
-    [Fact]
-    public void A_topic_can_be_compacted_when_every_broker_supports_it()
-    {
-        World old = new();
-        World.Granted(old.Do(new ChangeLevel(FeatureLevel.Operable)).Results.Single());
-        World.Refused(old.Create("t", configs: ("cleanup.policy", "compact")), KafkaError.InvalidConfig, "chronik.level 3", "is at 2");
-        World.Granted(old.Create("__consumer_offsets", configs: ("cleanup.policy", "compact")));
-        World.Granted(old.Create("t"));
-        World.Refused(old.Change(Topic, ("cleanup.policy", Set, "compact")), KafkaError.InvalidConfig, "chronik.level 3");
     }
 
     [Fact]

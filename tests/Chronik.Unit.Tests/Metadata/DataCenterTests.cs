@@ -77,20 +77,15 @@ public sealed class DataCenterTests
     }
 
     [Fact]
-    public void A_brokers_data_center_is_recorded_when_the_level_allows_it()
+    public void A_brokers_data_center_is_recorded()
     {
         World world = new(0);
         RegisterBroker register = new(new NodeId(1), [new BrokerEndpoint("PLAINTEXT", "h", 9092)], null) { DataCenter = "a" };
         World.Granted(world.Do(register).Results.Single());
-        Assert.Equal(1, MetadataRecordCodec.ToBytes(world.Log.Single())[1]); // The format that older nodes read.
-        Assert.Null(world.Image.Brokers[register.Id].DataCenter);
-        Assert.True(world.Image.Brokers[register.Id].IsAs(register.ToImage(world.Image.Level)));
-        World.Granted(world.Do(new ChangeLevel(FeatureLevel.Compacting)).Results.Single());
-        Assert.False(world.Image.Brokers[register.Id].IsAs(register.ToImage(world.Image.Level)));
-        World.Granted(world.Do(register).Results.Single());
+        Assert.True(world.Image.Brokers[register.Id].IsAs(register.ToImage()));
         Assert.Equal("a", world.Image.Brokers[register.Id].DataCenter);
         BrokerRegistered read = Assert.IsType<BrokerRegistered>(MetadataRecordCodec.Read(MetadataRecordCodec.ToBytes(world.Log[^1])));
-        Assert.Equal(("a", FeatureLevel.Compacting), (read.DataCenter, read.Since));
+        Assert.Equal("a", read.DataCenter);
         Assert.Contains(world.Image.ToRecords(), record => record is BrokerRegistered { DataCenter: "a" });
     }
 
@@ -106,7 +101,7 @@ public sealed class DataCenterTests
     /// <summary>Brokers alternate between the data centres a and b, with two in each rack.</summary>
     private static World Centers(int ofA, int ofB)
     {
-        World world = World.Operable(0);
+        World world = new(0);
         for (int i = 0; i < ofA; i++) World.Granted(world.Register((2 * i) + 1, $"r{i / 2}", center: "a"));
         for (int i = 0; i < ofB; i++) World.Granted(world.Register(2 * (i + 1), $"r{i / 2}", center: "b"));
         return world;

@@ -11,7 +11,7 @@ public sealed class DemotionTests
     [InlineData(3, 12)]
     public void A_demoted_broker_is_not_the_first_replica_of_new_partitions_even_after_balancing(int factor, int replicas)
     {
-        World world = World.Operable(3);
+        World world = new(3);
         World.Granted(Demote(world, 1));
         World.Granted(world.Create("t", 12, factor));
         Assert.DoesNotContain(world.Image.Topics["t"].Partitions, partition => partition.Replicas[0] == One);
@@ -25,7 +25,7 @@ public sealed class DemotionTests
     [Fact]
     public void A_demotion_moves_no_replica()
     {
-        World world = World.Operable(4);
+        World world = new(4);
         World.Granted(world.Create("t", 12, 3));
         World.Granted(world.Create("single", 4, 1));
         World.Granted(Demote(world, 1));
@@ -33,18 +33,9 @@ public sealed class DemotionTests
     }
 
     [Fact]
-    public void A_demotion_needs_its_level()
-    {
-        World world = new(3);
-        World.Granted(world.Do(new ChangeLevel(FeatureLevel.Verifiable)).Results.Single());
-        World.Refused(
-            Demote(world, 1), KafkaError.UnsupportedVersion, "Demoting a broker needs chronik.level 8", "at 7", "chronik cluster level 8");
-    }
-
-    [Fact]
     public void A_demotion_survives_a_registration_and_a_restatement_but_no_backup_or_take_over()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         World.Granted(Demote(world, 1));
         world.Fence(1);
         World.Granted(world.Register(1, rack: "other"));
@@ -60,7 +51,7 @@ public sealed class DemotionTests
     [Fact]
     public void A_dry_run_and_a_repeated_request_change_nothing()
     {
-        World world = World.Operable(2);
+        World world = new(2);
         Assert.Empty(world.Do(new DemoteBroker(One, IsDemoted: true, ValidateOnly: true)).Records);
         foreach (bool isDemoted in (bool[])[true, false])
         {
@@ -75,7 +66,7 @@ public sealed class DemotionTests
     [Fact]
     public void An_unknown_broker_and_the_last_one_that_can_lead_are_refused()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         World.Refused(Demote(world, 7), KafkaError.BrokerIdNotRegistered, "No broker has the id 7");
         World.Granted(Demote(world, 1));
         world.Fence(2);

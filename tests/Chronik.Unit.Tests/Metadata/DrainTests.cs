@@ -7,7 +7,7 @@ public sealed class DrainTests
     [Fact]
     public void Nothing_new_is_placed_on_a_broker_that_drains()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         World.Granted(Drain(world, 1));
         Assert.True(world.Image.Brokers[new NodeId(1)].IsDraining);
         World.Granted(world.Create("t", 12, 2));
@@ -18,14 +18,9 @@ public sealed class DrainTests
     }
 
     [Fact]
-    public void Draining_needs_a_higher_level() => World.Refused(
-        Drain(new World(3), 1), KafkaError.UnsupportedVersion, "Draining a broker needs chronik.level 2", "at 1",
-        "chronik cluster level 2");
-
-    [Fact]
     public void Draining_survives_a_registration_and_a_restatement()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         World.Granted(Drain(world, 1, remove: true));
         world.Fence(1);
         World.Granted(world.Register(1, rack: "other"));
@@ -38,7 +33,7 @@ public sealed class DrainTests
     [Fact]
     public void A_standby_drains_and_has_no_vote()
     {
-        World world = World.Operable(4);
+        World world = new(4);
         World.Granted(world.Do(new DrainBroker(new NodeId(1), true) { AsStandby = true }).Results.Single());
         Assert.Equal(new NodeId(1), Assert.Single(world.Image.Standbys));
         Assert.Equal(World.Nodes(3, 0, 2), MetadataVoters.Choose(world.Image, [.. World.Nodes(1, 0, 2)], 3, _ => true).AsEnumerable());
@@ -54,7 +49,7 @@ public sealed class DrainTests
     [Fact]
     public void A_standby_that_takes_over_has_the_only_replicas()
     {
-        World world = World.Operable(4);
+        World world = new(4);
         World.Granted(world.Create("t", 5, 3));
         World.Granted(world.Do(new DrainBroker(new NodeId(3), true) { AsStandby = true }).Results.Single());
         IReadOnlyList<MetadataRecord> records = TakenOver.Records(world.Image, new NodeId(3), "new");
@@ -69,7 +64,7 @@ public sealed class DrainTests
     [Fact]
     public void A_repeated_drain_request_changes_nothing()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         Assert.Single(world.Do(new DrainBroker(new NodeId(1), true)).Records);
         Assert.Empty(world.Do(new DrainBroker(new NodeId(1), true)).Records);
         Assert.Single(world.Do(new DrainBroker(new NodeId(1), true) { ThenRemove = true }).Records);
@@ -82,19 +77,19 @@ public sealed class DrainTests
     [Fact]
     public void The_last_broker_cannot_drain()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         World.Refused(Drain(world, 7), KafkaError.BrokerIdNotRegistered, "7");
         World.Granted(Drain(world, 0));
         world.Fence(1);
         World.Refused(Drain(world, 2), KafkaError.PolicyViolation, "Broker 2 is the last one");
         World.Refused(Drain(world, 2, remove: true), KafkaError.PolicyViolation, "Broker 2 is the last one");
-        World.Refused(Drain(World.Operable(1), 0, remove: true), KafkaError.PolicyViolation, "Broker 0 is the last one");
+        World.Refused(Drain(new World(1), 0, remove: true), KafkaError.PolicyViolation, "Broker 0 is the last one");
     }
 
     [Fact]
     public void A_majority_cannot_leave_at_once()
     {
-        World world = World.Operable(5);
+        World world = new(5);
         World.Granted(Drain(world, 0, remove: true));
         World.Granted(Drain(world, 1, remove: true));
         World.Refused(Drain(world, 2, remove: true), KafkaError.PolicyViolation, "Brokers 0, 1, 2", "majority of 5");
@@ -104,7 +99,7 @@ public sealed class DrainTests
     [Fact]
     public void A_broker_cannot_go_while_a_topic_needs_it()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         world.Create("a", 1, 2);
         world.Create("big", 1, 3);
         World.Refused(Drain(world, 0, remove: true), KafkaError.PolicyViolation, "'big' has 3 replicas", "only 2");
@@ -116,7 +111,7 @@ public sealed class DrainTests
     [Fact]
     public void A_dead_broker_cannot_go_while_only_it_holds_something()
     {
-        World world = World.Operable(5);
+        World world = new(5);
         world.Create(World.Assigned("t", [0, 1, 2]));
         world.Create(World.Assigned("one", [4]));
         world.Fence(4);

@@ -8,7 +8,7 @@ public sealed class GroupConfigTests
 {
     private static readonly ConfigResource Group = ConfigResource.OfGroup("g");
     private static readonly ConfigResource Subscription = ConfigResource.OfClientMetrics("m");
-    private readonly World _world = World.Operable();
+    private readonly World _world = new();
 
     [Fact]
     public void Settings_of_Kafka_without_an_effect_are_not_unknown()
@@ -25,7 +25,7 @@ public sealed class GroupConfigTests
     [Fact]
     public void A_group_takes_the_brokers_value_unless_it_has_its_own()
     {
-        World world = World.Operable(settings: new BrokerSettings([new("group.share.heartbeat.interval.ms", "7000")]));
+        World world = new(settings: new BrokerSettings([new("group.share.heartbeat.interval.ms", "7000")]));
         Assert.Equal(7_000, Config(world).Share.HeartbeatIntervalMs);
         World.Granted(world.Change(Group, ("share.heartbeat.interval.ms", Set, "8000"), ("share.auto.offset.reset", Set, "earliest")));
         Assert.Equal((8_000, ShareOffsetReset.Earliest), (Config(world).Share.HeartbeatIntervalMs, Config(world).ShareOffsetReset));
@@ -44,7 +44,7 @@ public sealed class GroupConfigTests
     public void The_broker_says_whether_groups_with_members_may_change_their_protocol()
     {
         BrokerSettings settings = new([new(GroupConfig.MigrationKey, "upgrade")]);
-        Assert.Equal(GroupMigration.Upgrade, Config(World.Operable(settings: settings)).Migration);
+        Assert.Equal(GroupMigration.Upgrade, Config(new World(settings: settings)).Migration);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class GroupConfigTests
     [Fact]
     public void Members_send_several_heartbeats_in_the_shortest_session()
     {
-        World world = World.Operable(settings: new BrokerSettings(
+        World world = new(settings: new BrokerSettings(
             [new("group.consumer.min.session.timeout.ms", "3000"), new("group.consumer.session.timeout.ms", "3000")]));
         Assert.Equal((3_000, 1_000), (Config(world).Consumer.SessionTimeoutMs, Config(world).Consumer.HeartbeatIntervalMs));
     }
@@ -133,17 +133,11 @@ public sealed class GroupConfigTests
         World.Refused(_world.Change(Subscription, (key, Set, value)), KafkaError.InvalidConfig, key, reason);
 
     [Fact]
-    public void Groups_and_subscriptions_need_a_name_and_the_newest_level()
+    public void Groups_and_subscriptions_need_a_name()
     {
         World.Refused(_world.Change(ConfigResource.OfGroup("")), KafkaError.InvalidRequest, "Default group");
         World.Refused(_world.Change(ConfigResource.OfClientMetrics("")), KafkaError.InvalidRequest, "empty");
         World.Refused(_world.Change(ConfigResource.OfGroup(new string('g', 1_001))), KafkaError.InvalidRequest, "1001", "1000");
-        World old = new();
-        World.Granted(old.Do(new ChangeLevel(FeatureLevel.Compacting)).Results.Single());
-        World.Refused(
-            old.Change(ConfigResource.OfGroup("0"), ("consumer.session.timeout.ms", Set, "50000")),
-            KafkaError.UnsupportedVersion, "chronik.level 4", "is at 3");
-        World.Refused(old.Change(Subscription, ("metrics", Set, "*")), KafkaError.UnsupportedVersion, "chronik.level 4");
     }
 
     [Fact]
@@ -151,7 +145,6 @@ public sealed class GroupConfigTests
     {
         World.Granted(_world.Change(ConfigResource.OfGroup("0"), ("consumer.session.timeout.ms", Set, "50000")));
         Assert.Empty(_world.Image.BrokerConfigs);
-        Assert.Equal(FeatureLevel.Secured, _world.Log[^1].Since);
     }
 
     [Fact]

@@ -8,7 +8,6 @@ public sealed class IsrTests
 
     public IsrTests()
     {
-        World.Granted(_world.Do(new ChangeLevel(FeatureLevel.Operable)).Results.Single());
         World.Granted(_world.Create(World.Assigned("t", [3, 1, 2], [1, 2, 3])));
     }
 
@@ -79,17 +78,6 @@ public sealed class IsrTests
             [KafkaError.None, KafkaError.UnknownTopicOrPartition, KafkaError.UnknownTopicOrPartition, KafkaError.None],
             decision.Results.Select(result => result.Error));
         Assert.Equal(2, decision.Records.Count);
-    }
-
-    [Fact]
-    public void A_cluster_of_the_first_level_records_nothing()
-    {
-        World old = new(3);
-        World.Granted(old.Create(World.Assigned("t", [0, 1, 2])));
-        Decision decision = old.Do(
-            new ChangeIsr(new NodeId(1), [new(old.Image.Topics["t"].Id, 0, new LeaderEpoch(1), World.Nodes(1))]));
-        World.Refused(decision.Results.Single(), KafkaError.UnsupportedVersion, FeatureLevel.Name);
-        Assert.Empty(decision.Records);
     }
 
     [Fact]

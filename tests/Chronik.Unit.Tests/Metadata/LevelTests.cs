@@ -7,29 +7,13 @@ public sealed class LevelTests
     private readonly World _world = new(0);
 
     [Fact]
-    public void A_cluster_is_at_the_first_level_until_its_log_says_otherwise()
+    public void A_raised_level_is_recorded_once_and_survives_a_restatement()
     {
-        Assert.Equal(FeatureLevel.Oldest, _world.Image.Level);
-        Assert.DoesNotContain(_world.Image.ToRecords(), record => record is LevelChanged);
-        World.Granted(Raise(FeatureLevel.Operable));
-        Assert.Equal(FeatureLevel.Operable, _world.Image.Level);
-        Assert.Equal(new LevelChanged(FeatureLevel.Operable), _world.Image.ToRecords()[1]);
-        Assert.Empty(_world.Do(new ChangeLevel(FeatureLevel.Operable)).Records);
-    }
-
-    [Theory]
-    [InlineData(FeatureLevel.RecordAware, false)]
-    [InlineData(FeatureLevel.Recoverable, true)]
-    [InlineData(FeatureLevel.Verifiable, false)]
-    [InlineData(FeatureLevel.Newest, false)]
-    public void The_default_of_the_registry_follows_the_first_level_through_upgrades_and_restatements(int first, bool validates)
-    {
-        for (int level = first; level <= FeatureLevel.Newest; level++)
-        {
-            World.Granted(Raise(level));
-            _world.Apply(_world.Image.ToRecords());
-            Assert.Equal((level, validates), (_world.Image.Level, SchemasTopic.ValidatesByDefault(_world.Image)));
-        }
+        Assert.DoesNotContain(MetadataImage.Empty.ToRecords(), record => record is LevelChanged);
+        World.Granted(Raise(FeatureLevel.Newest));
+        _world.Apply(_world.Image.ToRecords());
+        Assert.Equal(FeatureLevel.Newest, _world.Image.Level);
+        Assert.Empty(_world.Do(new ChangeLevel(FeatureLevel.Newest)).Records);
     }
 
     [Fact]
@@ -37,18 +21,18 @@ public sealed class LevelTests
     {
         Register(1, FeatureLevel.Newest);
         Register(2, FeatureLevel.Oldest);
-        World.Refused(Raise(2), KafkaError.InvalidUpdateVersion, "update version 2 for feature chronik.level", "broker 2 speaks 1");
+        World.Refused(Raise(9), KafkaError.InvalidUpdateVersion, "update version 9 for feature chronik.level", "broker 2 speaks 8");
         _world.Fence(2);
-        World.Refused(Raise(2), KafkaError.InvalidUpdateVersion, "broker 2 speaks 1");
+        World.Refused(Raise(9), KafkaError.InvalidUpdateVersion, "broker 2 speaks 8");
         Register(2, FeatureLevel.Newest);
-        World.Granted(_world.Do(new ChangeLevel(2, ValidateOnly: true)).Results.Single());
-        Assert.Equal(1, _world.Image.Level);
-        World.Granted(Raise(2));
-        Assert.Equal(2, _world.Image.Level);
+        World.Granted(_world.Do(new ChangeLevel(9, ValidateOnly: true)).Results.Single());
+        Assert.Equal(8, _world.Image.Level);
+        World.Granted(Raise(9));
+        Assert.Equal(9, _world.Image.Level);
     }
 
     [Theory]
-    [InlineData(0)]
+    [InlineData(FeatureLevel.Oldest - 1)]
     [InlineData(-1)]
     [InlineData(FeatureLevel.Newest + 1)]
     public void A_level_that_the_controller_does_not_speak_is_refused(int level) =>
@@ -57,9 +41,9 @@ public sealed class LevelTests
     [Fact]
     public void The_level_is_never_lowered()
     {
-        World.Granted(Raise(2));
-        World.Refused(Raise(1), KafkaError.InvalidUpdateVersion, "The cluster is at 2");
-        Assert.Throws<InvariantViolationException>(() => _world.Image.Apply(new LevelChanged(1)));
+        World.Granted(Raise(9));
+        World.Refused(Raise(8), KafkaError.InvalidUpdateVersion, "The cluster is at 9");
+        Assert.Throws<InvariantViolationException>(() => _world.Image.Apply(new LevelChanged(8)));
     }
 
     [Fact]
@@ -67,8 +51,8 @@ public sealed class LevelTests
     {
         World.Granted(Register(1, FeatureLevel.Oldest));
         Register(1, FeatureLevel.Newest);
-        World.Granted(Raise(2));
-        World.Refused(Register(1, FeatureLevel.Oldest), KafkaError.UnsupportedVersion, "Broker 1 speaks chronik.level 1", "is at 2");
+        World.Granted(Raise(9));
+        World.Refused(Register(1, FeatureLevel.Oldest), KafkaError.UnsupportedVersion, "Broker 1 speaks chronik.level 8", "is at 9");
         Assert.Equal(FeatureLevel.Newest, _world.Image.Brokers[new NodeId(1)].Protocol.Max);
     }
 
@@ -78,7 +62,6 @@ public sealed class LevelTests
         LevelChanged record = new(2);
         Assert.Equal("0A0004", Convert.ToHexString(MetadataRecordCodec.ToBytes(record)));
         Assert.Equal(record, MetadataRecordCodec.Read(MetadataRecordCodec.ToBytes(record)));
-        Assert.Equal(FeatureLevel.Operable, record.Since);
     }
 
     private ItemResult Raise(int level) => _world.Do(new ChangeLevel(level)).Results.Single();

@@ -9,7 +9,7 @@ public sealed class LostBrokersTests
     [Fact]
     public void A_topic_returns_to_its_factor_in_other_racks_also_after_a_second_take_over()
     {
-        World world = Operable(3);
+        World world = new(3);
         Granted(world.Create("t", 1, 3));
         TakeOver(world);
         world.Apply(world.Image.ToRecords());
@@ -24,7 +24,7 @@ public sealed class LostBrokersTests
     [Fact]
     public void A_restored_topic_returns_to_its_factor_until_an_operator_lowers_it()
     {
-        World world = Operable(2);
+        World world = new(2);
         TopicId id = new(Guid.NewGuid());
         world.Do(new RestoreTopics([new(id, new NewTopic { Name = "t", PartitionCount = 1, ReplicationFactor = 3 })], 1_000, 0));
         world.Register(2);
@@ -35,20 +35,18 @@ public sealed class LostBrokersTests
     }
 
     [Fact]
-    public void A_take_over_at_level_5_writes_no_newer_record_and_skips_schema_ids()
+    public void A_take_over_skips_schema_ids()
     {
         World world = new(3);
-        Granted(world.Do(new ChangeLevel(FeatureLevel.RecordAware)).Results.Single());
         Granted(world.Create("t", 1, 3));
         TakeOver(world);
-        Assert.DoesNotContain(world.Log, record => record.Since > FeatureLevel.RecordAware);
         Assert.Equal(RecoveryGaps.SchemaIds, SchemasTopic.SkippedIds(world.Image));
     }
 
     [Fact]
     public void Schemas_without_a_majority_are_deleted_only_without_the_registry_and_their_ids_are_skipped()
     {
-        World world = Operable(5, new BrokerSettings { HasRegistry = true });
+        World world = new(5, new BrokerSettings { HasRegistry = true });
         Granted(world.Create(Assigned(TopicNames.Schemas, [0, 3, 4]) with { Configs = [new("cleanup.policy", "compact")] }));
         world.Fence(3);
         world.Fence(4);

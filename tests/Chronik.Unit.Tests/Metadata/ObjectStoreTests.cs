@@ -12,10 +12,8 @@ public sealed class ObjectStoreTests
     public void A_topic_is_copied_where_brokers_have_a_store()
     {
         World.Refused(
-            World.Operable().Create("a", 1, 1, ("remote.storage.enable", "true")), KafkaError.InvalidConfig, "chronik.remote.store");
-        World.Refused(
-            new World(1, WithStore).Create("a", 1, 1, ("remote.storage.enable", "true")), KafkaError.InvalidConfig, "chronik.level 3");
-        World world = World.Operable(1, WithStore);
+            new World().Create("a", 1, 1, ("remote.storage.enable", "true")), KafkaError.InvalidConfig, "chronik.remote.store");
+        World world = new(1, WithStore);
         World.Granted(world.Create("a", 1, 1, ("remote.storage.enable", "true")));
         World.Granted(world.Create("b", 1, 1));
         World.Granted(world.Create(TopicNames.ConsumerOffsets, 1, 1, ("cleanup.policy", "compact")));
@@ -24,18 +22,12 @@ public sealed class ObjectStoreTests
     }
 
     [Fact]
-    public void Compacted_topics_schemas_and_the_brokers_default_are_copied_from_level_6_on()
+    public void Compacted_topics_schemas_and_the_brokers_default_are_copied()
     {
         (string, string?)[] both = [("remote.storage.enable", "true"), ("cleanup.policy", "compact")];
         World world = new(1, new BrokerSettings([new("log.remote.storage.enable", "true")]) { HasObjectStore = true });
-        World.Granted(world.Do(new ChangeLevel(FeatureLevel.RecordAware)).Results.Single());
         string[] topics = ["plain", TopicNames.Schemas, TopicNames.TransactionState];
         foreach (string topic in topics) World.Granted(world.Create(topic, 1, 1));
-        World.Refused(world.Create("state", 1, 1, both), KafkaError.InvalidConfig, "A compacted topic", "chronik.level 6");
-        Assert.Equal([false, false, false], topics.Select(topic => world.Config(topic).IsRemote));
-
-        World.Granted(world.Do(new ChangeLevel(FeatureLevel.Recoverable)).Results.Single());
-
         World.Granted(world.Create("state", 1, 1, both));
         Assert.Equal([true, true, false], topics.Select(topic => world.Config(topic).IsRemote));
     }
@@ -44,8 +36,8 @@ public sealed class ObjectStoreTests
     public void The_default_needs_a_store_and_keeps_no_compacted_topic_from_being_created()
     {
         (string, ConfigOperation, string?) all = ("log.remote.storage.enable", ConfigOperation.Set, "true");
-        World.Refused(World.Operable().Change(ConfigResource.AllBrokers, all), KafkaError.InvalidRequest, "chronik.remote.store");
-        World world = World.Operable(1, WithStore);
+        World.Refused(new World().Change(ConfigResource.AllBrokers, all), KafkaError.InvalidRequest, "chronik.remote.store");
+        World world = new(1, WithStore);
         World.Granted(world.Change(ConfigResource.AllBrokers, all, ("log.local.retention.ms", ConfigOperation.Set, "1000")));
 
         World.Granted(world.Create("state", 1, 1, ("cleanup.policy", "compact")));
@@ -56,7 +48,7 @@ public sealed class ObjectStoreTests
     [Fact]
     public void Copying_ends_only_with_the_deletion_of_the_copies()
     {
-        World world = World.Operable(1, WithStore);
+        World world = new(1, WithStore);
         World.Granted(world.Create("a", 1, 1, ("remote.storage.enable", "true")));
         ConfigResource topic = ConfigResource.OfTopic("a");
         World.Refused(
@@ -75,7 +67,7 @@ public sealed class ObjectStoreTests
     [InlineData("local.retention.bytes", "retention.bytes", "-1")]
     public void Local_retention_cannot_exceed_the_topics_retention(string local, string all, string value)
     {
-        World world = World.Operable(1, WithStore);
+        World world = new(1, WithStore);
         World.Granted(world.Create("a", 1, 1, (all, "1000"), (local, value))); // As in Kafka, the value has no effect there.
         World.Refused(
             world.Create("b", 1, 1, ("remote.storage.enable", "true"), (all, "1000"), (local, value)), KafkaError.InvalidConfig,
@@ -91,7 +83,7 @@ public sealed class ObjectStoreTests
     [Fact]
     public void Topics_are_restored_together_with_their_ids_and_only_once()
     {
-        World world = World.Operable(1, WithStore);
+        World world = new(1, WithStore);
         RestoreTopics restore = new([Topic(Id, "a", 3), Topic(new TopicId(Guid.NewGuid()), "b", 1)], 1_007, 2_000_000);
         Assert.Empty(world.Do(restore with { ValidateOnly = true }).Records);
         Assert.Equal(new ItemResult(KafkaError.None, "The replication factor is lowered to 1: a, b."), world.Do(restore).Results.Single());
@@ -109,7 +101,7 @@ public sealed class ObjectStoreTests
     [Fact]
     public void Nothing_is_restored_when_something_cannot_be()
     {
-        World world = World.Operable(1, WithStore);
+        World world = new(1, WithStore);
         RestoreTopics restore = new([Topic(Id, "a", 1), Topic(new TopicId(Guid.NewGuid()), "b", 20_000)], 1_007, 17);
         Decision decision = world.Do(restore);
         World.Refused(decision.Results.Single(), KafkaError.PolicyViolation, "The topic b cannot be restored");

@@ -7,19 +7,13 @@ public sealed class OldSchedulesTests
 {
     private static readonly ConfigResource Later = ConfigResource.OfTopic("later");
 
-    private readonly World _world = new();
+    private World _world = new();
 
-    [Theory]
-    [InlineData(FeatureLevel.Recoverable)]
-    [InlineData(FeatureLevel.Newest)]
-    public void A_schedule_of_level_5_keeps_its_ids_and_a_new_one_shares_them(int level)
+    [Fact]
+    public void A_schedule_of_level_5_keeps_its_ids_and_a_new_one_shares_them()
     {
-        CreateAt(FeatureLevel.RecordAware);
-        string? foretold = _world.Do(new ChangeLevel(level, ValidateOnly: true)).Results.Single().Message;
-        Assert.Matches("schedule.id.scope=topic.*: later.$", foretold);
-        Assert.DoesNotContain(ScheduleConfigs.IdScope, _world.Image.ConfigsOf(Later).Keys);
-
-        Assert.Equal(foretold, Raise(level).Message);
+        CreateAt(5);
+        Assert.Matches("schedule.id.scope=topic.*: later.$", Migrate());
         Granted(_world.Create("newer", 3, 1, (ScheduleConfigs.Target, "due")));
 
         Assert.Equal((false, true), (SharesIds("later"), SharesIds("newer")));
@@ -29,17 +23,17 @@ public sealed class OldSchedulesTests
     [Fact]
     public void A_schedule_of_level_6_goes_on_sharing_its_ids()
     {
-        CreateAt(FeatureLevel.Recoverable);
-        Granted(Raise(FeatureLevel.Newest));
+        CreateAt(6);
+        Assert.Null(Migrate());
         Assert.True(SharesIds("later"));
     }
 
     [Fact]
     public void Only_a_change_that_names_the_scope_ends_it()
     {
-        CreateAt(FeatureLevel.RecordAware);
+        CreateAt(5);
         (string, string?)[] known = [.. _world.Image.ConfigsOf(Later).Select(config => (config.Key, (string?)config.Value))];
-        Raise(FeatureLevel.Newest);
+        Migrate();
         Granted(_world.Replace(Later, known));
         Assert.False(SharesIds("later"));
         Granted(_world.Replace(Later, [.. known, (ScheduleConfigs.IdScope, "topic")]));
@@ -47,12 +41,10 @@ public sealed class OldSchedulesTests
     }
 
     [Theory]
-    [InlineData(FeatureLevel.RecordAware, false)]
-    [InlineData(FeatureLevel.Newest, false)]
-    [InlineData(FeatureLevel.Newest, true)]
-    public void A_restored_schedule_has_the_scope_of_its_backup(int level, bool hasSettings)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_restored_schedule_has_the_scope_of_its_backup(bool hasSettings)
     {
-        Granted(Raise(level));
         NewTopic topic = new()
         {
             Name = "later",
@@ -65,18 +57,25 @@ public sealed class OldSchedulesTests
         {
             Settings = hasSettings ? new([], MetadataImage.NoConfigs) : null,
         });
-        Raise(FeatureLevel.Newest);
         Assert.Equal(hasSettings, SharesIds("later"));
     }
 
     private void CreateAt(int level)
     {
-        Granted(Raise(level));
+        _world = new World(brokers: 0, level: level);
+        _world.Apply([new BrokerRegistered(new NodeId(0), [new BrokerEndpoint("PLAINTEXT", "localhost", 9092)], null)]);
         Granted(_world.Create("due", 3));
         Granted(_world.Create("later", 3, 1, (ScheduleConfigs.Target, "due")));
     }
 
-    private ItemResult Raise(int level) => _world.Do(new ChangeLevel(level)).Results.Single();
+    private string? Migrate()
+    {
+        Draft draft = new(_world.Image, _world.Context);
+        string? note = ClusterCommands.AdoptLevel(draft, FeatureLevel.Oldest);
+        _world.Apply(draft.Records);
+        Assert.Equal(FeatureLevel.Oldest, _world.Image.Level);
+        return note;
+    }
 
-    private bool SharesIds(string topic) => ScheduleConfigs.SharesIds(_world.Image, _world.Image.Topics[topic]);
+    private bool SharesIds(string topic) => ScheduleConfigs.SharesIds(_world.Image.Topics[topic]);
 }

@@ -54,7 +54,7 @@ public sealed class PlacementTests
     [Fact]
     public void A_broker_that_is_away_gets_a_replica_only_when_the_factor_needs_it()
     {
-        World world = World.Operable(4);
+        World world = new(4);
         world.Fence(2);
         World.Granted(world.Create("a", 12, 3));
         Assert.DoesNotContain(Partitions(world), partition => partition.Replicas.Contains(new NodeId(2)));
@@ -68,7 +68,7 @@ public sealed class PlacementTests
     [Fact]
     public void A_replica_on_a_broker_that_is_away_is_not_in_sync()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         world.Context = world.Context with { IsAway = id => id.Value == 1 }; // The metadata still calls it live.
         World.Granted(world.Create("a", 2, 3));
         World.Granted(world.Extend("a", 4));

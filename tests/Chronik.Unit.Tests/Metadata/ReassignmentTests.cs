@@ -10,7 +10,6 @@ public sealed class ReassignmentTests
 
     public ReassignmentTests()
     {
-        Raise(_world);
         Granted(_world.Create(Assigned("t", [0, 1, 2])));
     }
 
@@ -37,7 +36,6 @@ public sealed class ReassignmentTests
         World world = new(brokers: 0);
         Guid[] directories = [.. Enumerable.Range(0, 4).Select(_ => Guid.NewGuid())];
         for (int i = 0; i < 4; i++) Granted(world.Register(i, directory: directories[i]));
-        Raise(world);
         Granted(world.Create(Assigned("t", [0, 1, 2])));
         Granted(world.Do(new AlterReassignments([new("t", 0, Nodes(3, 2))])).Results.Single());
         Assert.Equal<Guid>(
@@ -205,7 +203,6 @@ public sealed class ReassignmentTests
     public void A_move_respects_the_limit_of_partitions_per_broker()
     {
         World world = new(brokers: 2, new BrokerSettings { MaxPartitionsPerBroker = 1 });
-        Raise(world);
         Granted(world.Create(Assigned("a", [0])));
         Granted(world.Create(Assigned("b", [1])));
         Refused(
@@ -252,19 +249,6 @@ public sealed class ReassignmentTests
         Assert.Equal(_world.Image.Unregistered, fresh.Unregistered);
         Assert.Equal(_world.Image.ReplicaCounts.Where(count => count.Value > 0), fresh.ReplicaCounts.Where(count => count.Value > 0));
     }
-
-    [Fact]
-    public void Moves_need_a_higher_level()
-    {
-        World world = new(brokers: 2);
-        Granted(world.Create(Assigned("a", [0])));
-        Refused(
-            world.Do(new AlterReassignments([new("a", 0, Nodes(1))])).Results.Single(), KafkaError.UnsupportedVersion, "chronik.level 2");
-        world.Fence(1);
-        Refused(world.Do(new UnregisterBroker(new NodeId(1))).Results.Single(), KafkaError.UnsupportedVersion, "chronik.level 2");
-    }
-
-    private static void Raise(World world) => Granted(world.Do(new ChangeLevel(FeatureLevel.Operable)).Results.Single());
 
     private ItemResult Move(params int[] target) => Move("t", 0, target.Length == 0 ? null : target);
 

@@ -117,17 +117,6 @@ public sealed class RecordTests
         Assert.Equal("050008" + "00" + "026B" + "01", Hex(new ConfigChanged(ConfigResource.AllBrokers, "k", null)));
     }
 
-    [Theory]
-    [MemberData(nameof(All))]
-    public void Records_unknown_to_level_1_are_marked(int index)
-    {
-        const int newestOfFirstLevel = 9; // Later records have higher numbers.
-        byte type = MetadataRecordCodec.ToBytes(Records[index])[0];
-        bool isOfNewResource =
-            Records[index] is ConfigChanged { Resource.Kind: ConfigResourceKind.Group or ConfigResourceKind.ClientMetrics };
-        Assert.Equal(type > newestOfFirstLevel || isOfNewResource, Records[index].Since > FeatureLevel.Oldest);
-    }
-
     [Fact]
     public void Records_of_the_first_version_are_still_read()
     {
@@ -189,7 +178,7 @@ public sealed class RecordTests
         {
             string name = $"t{random.Next(6)}" + (random.Next(2) == 0 ? "." : "_");
             ConfigOperation operation = (ConfigOperation)random.Next(2);
-            if (i == 20 && seed % 2 == 0) world.Do(new ChangeLevel(seed % 4 == 0 ? FeatureLevel.Operable : FeatureLevel.Newest));
+            if (i == 20 && seed % 2 == 0) world.Do(new ChangeLevel(FeatureLevel.Newest));
             switch (random.Next(12))
             {
                 case 0:

@@ -12,7 +12,7 @@ public sealed class ReplicationFactorTests
     [InlineData(TopicNames.Schemas)]
     public void An_internal_topic_gets_three_replicas_once_there_are_three_brokers(string name)
     {
-        World world = World.Operable(1);
+        World world = new(1);
         World.Granted(world.Create(name, 4, 1));
         World.Granted(world.Create("orders", 4, 1));
         world.Register(1);
@@ -33,7 +33,7 @@ public sealed class ReplicationFactorTests
     [InlineData("creation")]
     public void An_internal_topic_keeps_the_one_replica_that_an_operator_chose(string way)
     {
-        World world = World.Operable(way == "setting" ? 1 : 3, way == "setting" ? new([new(InternalTopics.OffsetsFactor, "1")]) : null);
+        World world = new(way == "setting" ? 1 : 3, way == "setting" ? new([new(InternalTopics.OffsetsFactor, "1")]) : null);
         World.Granted(world.Create(Offsets, 1, way is "setting" or "creation" ? 1 : 3));
         if (way == "command") Assert.Equal(KafkaError.None, Change(world, Offsets, 1).Error);
         if (way == "move") World.Granted(world.Do(new AlterReassignments([new(Offsets, 0, World.Nodes(1))])).Results.Single());
@@ -50,7 +50,7 @@ public sealed class ReplicationFactorTests
     [InlineData(false, false)]
     public void The_third_broker_of_a_small_cluster_can_drain_leave_or_become_a_standby(bool leaves, bool isStandby)
     {
-        World world = World.Operable(2);
+        World world = new(2);
         World.Granted(world.Create(Offsets, 4, 2));
         world.Register(2);
         World.Granted(world.Create("orders", 4));
@@ -79,7 +79,7 @@ public sealed class ReplicationFactorTests
     [InlineData(Offsets, TopicConfigs.MinInsyncReplicas)]
     public void A_drain_keeps_the_three_replicas_that_an_operator_chose(string topic, string way)
     {
-        World world = World.Operable(3, BrokerConfigs.Find(way) is null ? null : new([new(way, "3")]));
+        World world = new(3, BrokerConfigs.Find(way) is null ? null : new([new(way, "3")]));
         if (way == "founders") world.Apply(BrokerConfigs.AtFounding(3));
         World.Granted(world.Create(topic, 1, way == "creation" ? 3 : -1));
         if (way == "command") Change(world, topic, 3);
@@ -93,7 +93,7 @@ public sealed class ReplicationFactorTests
     [Fact]
     public void A_standby_does_not_take_the_replica_that_a_setting_keeps_on_a_draining_broker()
     {
-        World world = World.Operable(3, new([new(InternalTopics.OffsetsFactor, "3")]));
+        World world = new(3, new([new(InternalTopics.OffsetsFactor, "3")]));
         World.Granted(world.Create(Offsets, 1));
         World.Granted(Drain(world, 1));
 
@@ -107,7 +107,7 @@ public sealed class ReplicationFactorTests
     [Fact]
     public void A_drain_lowers_no_factor_at_the_cost_of_a_majority_but_can_be_repeated()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         world.Create("t");
         world.Fence(1);
         World.Granted(Drain(world, 2));
@@ -122,7 +122,7 @@ public sealed class ReplicationFactorTests
     [Fact]
     public void A_lowered_topic_is_backed_up_with_three_replicas_and_keeps_one_that_an_operator_adds()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         world.Create("t", 1);
         Drain(world, 2);
         Balance(world);
@@ -139,7 +139,7 @@ public sealed class ReplicationFactorTests
     [Fact]
     public void Two_brokers_that_drain_at_once_both_become_empty()
     {
-        World world = World.Operable(4);
+        World world = new(4);
         world.Create("t", 8);
         World.Granted(Drain(world, 3));
         Drain(world, 2);
@@ -152,7 +152,7 @@ public sealed class ReplicationFactorTests
     [Fact]
     public void An_older_plan_of_the_balancer_does_not_grow_a_topic_after_a_drain()
     {
-        World world = World.Operable(2);
+        World world = new(2);
         world.Create(Offsets, 1, 2);
         world.Register(2);
         BalancerMove planned = Balancer.Plan(world.Image, new BalancerInput()).Moves.Single();
@@ -166,7 +166,7 @@ public sealed class ReplicationFactorTests
     [InlineData(false)]
     public void A_refused_removal_takes_no_replicas(bool wasCreatedByThree)
     {
-        World world = World.Operable(3);
+        World world = new(3);
         World.Granted(world.Create(Offsets, 1, 3));
         if (wasCreatedByThree) world.Apply(BrokerConfigs.AtFounding(3));
         else World.Granted(world.Create("orders", 1, 3));
@@ -180,7 +180,7 @@ public sealed class ReplicationFactorTests
     [Fact]
     public void A_factor_from_before_a_take_over_or_a_join_does_not_hold_an_internal_topic_back()
     {
-        World world = World.Operable(2);
+        World world = new(2);
         World.Granted(world.Create(Offsets, 1, 2));
         world.Apply(TakenOver.Records(world.Image, new NodeId(0), "heir"));
         NewTopic early = InternalTopics.TransactionState(world.Image, new NodeId(0), world.Context.Settings, expected: 1);
@@ -195,7 +195,7 @@ public sealed class ReplicationFactorTests
     [Fact]
     public void An_older_plan_of_the_balancer_does_not_undo_a_lower_factor()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         world.Create("t", 1, 1);
         Change(world, "t", 3);
         BalancerMove planned = Balancer.Plan(world.Image, new BalancerInput()).Moves.Single();
@@ -207,7 +207,7 @@ public sealed class ReplicationFactorTests
     [Fact]
     public void New_topics_get_three_replicas_by_default_once_there_are_three_brokers()
     {
-        World world = World.Operable(2);
+        World world = new(2);
         Assert.Equal(1, world.Create("two").ReplicationFactor);
         world.Register(2);
         Assert.Equal(3, world.Create("three").ReplicationFactor);
@@ -218,7 +218,7 @@ public sealed class ReplicationFactorTests
     [Fact]
     public void One_command_raises_and_lowers_all_topics_and_covers_added_partitions()
     {
-        World world = World.Operable(5);
+        World world = new(5);
         world.Create("few", 3, 1);
         world.Create("many", 2, 5);
         ItemResult dry = world.Do(new ChangeReplicationFactor(null, 3, ValidateOnly: true)).Results.Single();
@@ -236,7 +236,7 @@ public sealed class ReplicationFactorTests
     [Fact]
     public void The_replicas_that_stay_are_live_and_in_different_racks()
     {
-        World world = World.Operable(0);
+        World world = new(0);
         foreach ((int id, string rack) in ((int, string)[])[(0, "a"), (1, "a"), (2, "b"), (3, "b"), (4, "c")]) world.Register(id, rack);
         World.Granted(world.Create(World.Assigned("t", [0, 1, 2, 3, 4])));
         world.Fence(2);
@@ -249,7 +249,7 @@ public sealed class ReplicationFactorTests
     [Fact]
     public void An_impossible_change_is_refused_with_its_cause_and_changes_no_topic()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         World.Granted(world.Create(World.Assigned("a", [0])));
         World.Granted(world.Create(World.Assigned("b", [0, 1, 2])));
         int records = world.Log.Count;
@@ -257,7 +257,6 @@ public sealed class ReplicationFactorTests
         World.Refused(Change(world, "c", 3), KafkaError.UnknownTopicOrPartition, "'c'");
         World.Refused(Change(world, "a", 4), KafkaError.InvalidReplicationFactor, "the cluster has 3");
         World.Refused(Change(world, "a", 0), KafkaError.InvalidReplicationFactor, "not 0");
-        World.Refused(Change(new World(3), null, 3), KafkaError.UnsupportedVersion, "chronik cluster level 6");
         Assert.Equal(records, world.Log.Count);
 
         world.Fence(1);

@@ -9,7 +9,7 @@ public sealed class RestartImportTests
     [Fact]
     public void The_new_copy_has_the_old_ones_places_and_settings_and_takes_its_offsets()
     {
-        World world = World.Operable(brokers: 4);
+        World world = new(brokers: 4);
         TopicId first = world.Create("orders", 3, 3, AsCopy, ("retention.ms", "5"), (ImportConfigs.ExactAt, "7,8")).Id;
         TopicImage before = world.Image.Topics["orders"];
 
@@ -27,7 +27,7 @@ public sealed class RestartImportTests
     [Fact]
     public void A_topic_that_is_created_again_takes_no_offsets_and_a_repeated_restart_does_nothing()
     {
-        World world = World.Operable();
+        World world = new();
         TopicId first = world.Create("orders", 1, 1, AsCopy).Id;
         Restart(world, first);
         Decision repeated = world.Do(new RestartImport("orders", first));
@@ -43,14 +43,11 @@ public sealed class RestartImportTests
     }
 
     [Fact]
-    public void An_ordinary_topic_and_an_older_level_are_refused()
+    public void An_ordinary_topic_is_refused()
     {
-        World world = World.Operable();
+        World world = new();
         World.Refused(Restart(world, world.Create("orders").Id), KafkaError.PolicyViolation, "unfinished copy");
 
-        World older = new();
-        older.Do(new ChangeLevel(FeatureLevel.Imports));
-        World.Refused(Restart(older, older.Create("orders", 1, 1, AsCopy).Id), KafkaError.UnsupportedVersion, "cluster level 8");
     }
 
     private static ItemResult Restart(World world, TopicId id) => world.Do(new RestartImport("orders", id)).Results.Single();

@@ -10,8 +10,8 @@ public sealed class RestoreSettingsTests
     private static readonly AclRule Rule = new(
         AclResourceType.Topic, "t", AclPatternType.Literal, "User:shop", "*", AclOperation.Read, AclPermission.Allow);
 
-    private readonly World _old = Operable(settings: new BrokerSettings([new("log.retention.ms", "-1")]));
-    private readonly World _new = Operable();
+    private readonly World _old = new(settings: new BrokerSettings([new("log.retention.ms", "-1")]));
+    private readonly World _new = new();
 
     [Fact]
     public void Settings_of_all_brokers_and_of_groups_and_acls_come_back_but_not_those_of_one_broker()

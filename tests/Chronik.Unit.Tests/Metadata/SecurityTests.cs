@@ -10,34 +10,9 @@ public sealed class SecurityTests
 
     private static readonly ScramCredential Credential = new(new byte[] { 1 }, 4096, new byte[] { 2 }, new byte[] { 3 });
 
-    private readonly World _world = World.Operable();
+    private readonly World _world = new();
 
     private SecurityImage Image => _world.Image.Security;
-
-    public static TheoryData<MetadataCommand> Commands() =>
-    [
-        new CreateAcls([Rule]),
-        new DeleteAcls([new AclFilter()]),
-        new AlterCredentials([new CredentialChange(new ScramUser("u", ScramMechanism.Sha256), Credential)]),
-        new AlterQuotas([Entry(QuotaKeys.ProducerByteRate, 1, ("user", "u"))]),
-        new CreateToken("id", new DelegationToken("User:u", "User:u", [], 0, 1, 1)),
-        new ExtendToken("id", "User:u", 0, 1),
-        new RemoveExpiredTokens(0),
-    ];
-
-    [Theory]
-    [MemberData(nameof(Commands), DisableDiscoveryEnumeration = true)]
-    public void Below_level_4_a_command_is_refused_with_the_way_to_raise_it(MetadataCommand command)
-    {
-        World old = new();
-        World.Granted(old.Do(new ChangeLevel(FeatureLevel.Compacting)).Results.Single());
-        Decision decision = old.Do(command);
-        World.Refused(
-            decision.Results.Single(), KafkaError.UnsupportedVersion, "needs chronik.level 4, this cluster is at 3",
-            "chronik cluster level 4");
-        Assert.Empty(decision.Records);
-        Assert.Equal(FeatureLevel.Secured, command.Since);
-    }
 
     [Fact]
     public void An_ACL_is_added_once()
@@ -240,7 +215,7 @@ public sealed class SecurityTests
         Limit(Entry(QuotaKeys.RequestPercentage, 12.5, ("user", null)));
         _world.Do(new CreateToken("id", new DelegationToken("User:alice", "User:bob", ["User:carol"], 1, 3, 2)));
 
-        World other = World.Operable();
+        World other = new();
         other.Do(new CreateAcls([Rule with { ResourceName = "gone" }]));
         MetadataImage again = other.Image;
         IReadOnlyList<MetadataRecord> records = _world.Image.ToRecords();

@@ -21,7 +21,7 @@ public sealed class TopicRisksTests
     [InlineData("aabbc", "01234", 3, null)]
     public void A_topic_is_at_risk_if_one_loss_leaves_too_few_replicas(string racks, string replicas, int minInSync, string? expected)
     {
-        World world = World.Operable(0);
+        World world = new(0);
         for (int id = 0; id < racks.Length; id++) world.Register(id, racks[id] == '-' ? null : $"{racks[id]}");
         int[] brokers = [.. replicas.Select(digit => digit - '0')];
         NewTopic topic = World.Assigned("t", [.. Enumerable.Reverse(brokers)], brokers);
@@ -35,7 +35,7 @@ public sealed class TopicRisksTests
     [Fact]
     public void A_single_broker_with_a_standby_has_no_risks()
     {
-        World world = World.Operable(2);
+        World world = new(2);
         World.Granted(world.Do(new DrainBroker(new NodeId(1), true) { AsStandby = true }).Results.Single());
         World.Granted(world.Create("t"));
 
@@ -45,7 +45,7 @@ public sealed class TopicRisksTests
     [Fact]
     public void An_image_is_searched_once()
     {
-        World world = World.Operable(2);
+        World world = new(2);
         BrokerSettings settings = world.Context.Settings;
         IReadOnlyList<TopicRisk> before = new TopicRisks(world.Image, settings).All();
         Assert.Same(before, new TopicRisks(world.Image, settings).All());

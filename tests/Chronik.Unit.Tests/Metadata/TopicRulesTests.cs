@@ -8,8 +8,8 @@ public sealed class TopicRulesTests
 {
     private const string Validates = "confluent.value.schema.validation=true";
 
-    private readonly World _world = Operable(settings: new BrokerSettings { HasObjectStore = true, HasRegistry = true });
-    private readonly World _restored = Operable(settings: new BrokerSettings { HasObjectStore = true });
+    private readonly World _world = new(settings: new BrokerSettings { HasObjectStore = true, HasRegistry = true });
+    private readonly World _restored = new(settings: new BrokerSettings { HasObjectStore = true });
 
     public TopicRulesTests() => Granted(Create("target"));
 

@@ -8,7 +8,7 @@ public sealed class VotersTests
     [Fact]
     public void A_leaving_voter_is_replaced_by_a_broker_without_a_vote()
     {
-        World world = World.Operable(5);
+        World world = new(5);
         Remove(world, 0);
         Remove(world, 1);
         Assert.Equal(World.Nodes(3, 4, 2), Choose(world, 0, 1, 2));
@@ -17,7 +17,7 @@ public sealed class VotersTests
     [Fact]
     public void A_leaving_voter_loses_its_vote_even_without_a_replacement()
     {
-        World world = World.Operable(3);
+        World world = new(3);
         Remove(world, 2);
         Assert.Equal(World.Nodes(0, 1), Choose(world, 0, 1, 2));
         world.Fence(2);
@@ -29,7 +29,7 @@ public sealed class VotersTests
     [Fact]
     public void The_last_voter_keeps_its_vote_until_another_broker_can_be_reached()
     {
-        World world = World.Operable(2);
+        World world = new(2);
         Remove(world, 0);
         Assert.Equal(World.Nodes(0), MetadataVoters.Choose(world.Image, [new NodeId(0)], 1, _ => false));
         Assert.Equal(World.Nodes(1), Choose(world, 0));

@@ -7,7 +7,7 @@ internal sealed class World
 {
     private int _ids;
 
-    public World(int brokers = 1, BrokerSettings? settings = null)
+    public World(int brokers = 1, BrokerSettings? settings = null, int level = FeatureLevel.Oldest)
     {
         Context = new DecisionContext
         {
@@ -15,15 +15,8 @@ internal sealed class World
             Settings = settings ?? new BrokerSettings(),
             NewTopicId = () => new TopicId(new Guid(++_ids, 7, 7, [0, 0, 0, 0, 0, 0, 0, 1])),
         };
+        Apply([new LevelChanged(level)]);
         for (int id = 0; id < brokers; id++) Register(id);
-    }
-
-    /// <summary>An image at the newest level.</summary>
-    public static World Operable(int brokers = 1, BrokerSettings? settings = null)
-    {
-        World world = new(brokers, settings);
-        Granted(world.Do(new ChangeLevel(FeatureLevel.Newest)).Results.Single());
-        return world;
     }
 
     public MetadataImage Image { get; private set; } = MetadataImage.Empty;

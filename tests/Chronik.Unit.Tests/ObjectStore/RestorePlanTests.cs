@@ -56,9 +56,9 @@ public sealed class RestorePlanTests
     }
 
     [Theory]
-    [InlineData(FeatureLevel.Verifiable, 70)]
-    [InlineData(FeatureLevel.Newest, 0)]
-    public void The_plan_of_a_large_topic_has_all_ranges_and_is_small_from_level_8_on(int level, int leastBytesForRange)
+    [InlineData(StoredJson.FormatWithChecksum, 70)]
+    [InlineData(StoredJson.FormatWithJoins, 0)]
+    public void The_plan_of_a_large_topic_has_all_ranges_and_is_small_in_the_newest_format(int format, int leastBytesForRange)
     {
         const int Count = 1_500;
         StoredTopic topic = new() { Name = "orders", Id = _partition.Topic.Value, Partitions = 2, ReplicationFactor = 3, Configs = [] };
@@ -67,7 +67,7 @@ public sealed class RestorePlanTests
         for (int i = 0; i < Count; i++) Copy(i, i + 1, epoch: 1);
         RestorePlan plan = RestorePlan.Make(_store, owner: 1, default);
 
-        byte[] owner = StoredJson.ToBytes(new StoredOwner { Format = StoredJson.FormatAt(level), ClusterId = "second", Restores = plan });
+        byte[] owner = StoredJson.ToBytes(new StoredOwner { Format = format, ClusterId = "second", Restores = plan });
 
         Assert.InRange(owner.Length / Count, leastBytesForRange, leastBytesForRange + 10);
         Assert.Equal(Count, plan.Find(_partition).Ranges.Count);

@@ -33,12 +33,12 @@ public sealed class StoredChecksumTests
     }
 
     [Theory]
-    [InlineData(FeatureLevel.RecordAware, """{"format":1,"clusterId":"c"}""")]
-    [InlineData(FeatureLevel.Recoverable, """{"format":2,"clusterId":"c"}""")]
-    [InlineData(FeatureLevel.Verifiable, """{"format":3,"clusterId":"c","checksum":"d8ec9a95"}""")]
-    public void The_level_decides_the_bytes(int level, string expected)
+    [InlineData(1, """{"format":1,"clusterId":"c"}""")]
+    [InlineData(2, """{"format":2,"clusterId":"c"}""")]
+    [InlineData(3, """{"format":3,"clusterId":"c","checksum":"d8ec9a95"}""")]
+    public void The_format_decides_the_bytes(int format, string expected)
     {
-        StoredOwner owner = new() { Format = StoredJson.FormatAt(level), ClusterId = "c" };
+        StoredOwner owner = new() { Format = format, ClusterId = "c" };
 
         Assert.Equal(expected, Encoding.UTF8.GetString(StoredJson.ToBytes(owner)));
         Assert.Equal(owner, StoredJson.ReadOwner("key", Encoding.UTF8.GetBytes(expected)));
@@ -85,7 +85,7 @@ public sealed class StoredChecksumTests
 
     private void WriteAllKinds()
     {
-        int format = StoredJson.FormatAt(FeatureLevel.Verifiable);
+        int format = StoredJson.FormatWithChecksum;
         StoredTopic topic = new()
         {
             Name = "orders",

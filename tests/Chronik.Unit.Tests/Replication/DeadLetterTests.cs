@@ -71,13 +71,10 @@ public sealed class DeadLetterTests : DeliveryRig
         Assert.Equal(3, ApplyRetention());
     }
 
-    [Theory]
-    [InlineData(FeatureLevel.RecordAware, true)]
-    [InlineData(FeatureLevel.RecordAware - 1, false)]
-    public void Outdated_metadata_keep_a_rejected_record_only_at_a_level_with_dead_letters(int level, bool isKept)
+    [Fact]
+    public void Outdated_metadata_keep_a_rejected_record()
     {
         DeadLetterConfig? letters = _targets.Letters;
-        Level = level;
         _targets.Letters = null;
         _replica.Configure(Config with { MayBeOutdated = true });
         Reject();
@@ -85,7 +82,7 @@ public sealed class DeadLetterTests : DeliveryRig
         _targets.Letters = letters;
         _replica.Configure(Config);
 
-        Assert.Equal(isKept ? ["bad"] : [], DeliverAfter(1));
+        Assert.Equal(["bad"], DeliverAfter(1));
     }
 
     private void Reject()

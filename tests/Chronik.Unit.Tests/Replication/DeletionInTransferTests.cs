@@ -74,7 +74,7 @@ public sealed class DeletionInTransferTests : IDisposable
     }
 
     private static SnapshotMessage Say(SnapshotPart part, KafkaOffset offset) =>
-        new() { Group = Make.GroupA, Part = part, Level = FeatureLevel.Newest, From = Other, Transfer = 1, Offset = offset };
+        new() { Group = Make.GroupA, Part = part, From = Other, Transfer = 1, Offset = offset };
 
     /// <summary>Deletes the key among others, and lets all members compact their logs. Returns the tombstone's offset.</summary>
     private KafkaOffset FillAndClean()
@@ -96,13 +96,12 @@ public sealed class DeletionInTransferTests : IDisposable
         {
             TickInterval = TimeSpan.FromMilliseconds(100),
             LeaseTimestamps = 1,
-            Level = () => FeatureLevel.Newest,
             Snapshots = _transfers,
             Recorded = _ => null,
             SnapshotChunkBytes = 1000,
         };
         SnapshotPoint point = new(new LogIndex(2), new Term(1), _log.NextOffset, _log.LogStartOffset);
-        SnapshotRequest request = new(new TopicPartition("t", 0), Other, Make.GroupA, 1, _log, point, FeatureLevel.Newest);
+        SnapshotRequest request = new(new TopicPartition("t", 0), Other, Make.GroupA, 1, _log, point);
         SnapshotSender sender = new(request, node, receiver);
         sender.Start();
         sender.TaskDue(SnapshotTask.Begin);

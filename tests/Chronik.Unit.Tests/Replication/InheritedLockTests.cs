@@ -101,7 +101,6 @@ public sealed class InheritedLockTests : DeliveryRig, IShareReader
         Restart();
         Assert.Equal(dropped, Counts.Dropped);
         Assert.Equal(dropped, ReplicaState.ReadParts(State()).Shares.Find("g")!.Dropped);
-        Assert.Equal(FeatureLevel.ExtendedShares, ReplicaState.LevelOfParts(State()));
     }
 
     [Fact]
@@ -127,17 +126,6 @@ public sealed class InheritedLockTests : DeliveryRig, IShareReader
         _targets.Letters = null;
         Pass(31);
         Assert.Equal((0, 1), (Counts.Dead, Counts.Dropped.Count));
-    }
-
-    [Fact]
-    public void Below_level_7_the_log_gets_nothing_that_older_programs_cannot_read()
-    {
-        Level = FeatureLevel.Recoverable;
-        Acquire(Worker);
-        Assert.Equal(FeatureLevel.NewGroupProtocols, ReplicaState.LevelOfParts(State()));
-        Acknowledge(Worker, AcknowledgeType.Reject, delivery: 1);
-        Assert.Equal(FeatureLevel.NewGroupProtocols, ReplicaState.LevelOfParts(State()));
-        Assert.Equal(1, Counts.Dropped.Count);
     }
 
     void IShareReader.Offer(KafkaError error, KafkaOffset? from) => Assert.Equal(KafkaError.None, error);

@@ -79,43 +79,6 @@ public sealed class ReplicaShareTests : ReplicaRig
         Assert.Equal([KafkaError.FencedStateEpoch], AskAsCoordinator(ShareOrderKind.Begin, epoch: 5));
     }
 
-    [Fact]
-    public void A_follower_stores_nothing_about_share_groups_before_its_folder_has_level_4()
-    {
-        Level = FeatureLevel.Compacting;
-        Start(Other, Self, new NodeId(3));
-        Replicate();
-        Assert.Equal(LogIndex.Zero, _replica.Core.LastIndex);
-        Level = FeatureLevel.Secured;
-        Replicate();
-        Assert.Equal(new LogIndex(1), _replica.Core.LastIndex);
-        CompleteWrites();
-
-        void Replicate() => Receive(new RaftMessage
-        {
-            Kind = MessageKind.Append,
-            From = Other,
-            To = Self,
-            Term = new Term(1),
-            Entries = [new LogEntry(new LogIndex(1), new Term(1), EntryKind.Share, KafkaOffset.Zero, _buffers.Copy(Begun.ToBytes()))],
-        });
-    }
-
-    [Theory]
-    [InlineData(FeatureLevel.Compacting, 0)]
-    [InlineData(FeatureLevel.Secured, 1)]
-    public void A_snapshot_with_share_groups_needs_level_4(int level, int checkpoints)
-    {
-        Level = level;
-        Start(Other, Self, new NodeId(3));
-        SnapshotPoint point = new(new LogIndex(1), new Term(1), KafkaOffset.Zero, KafkaOffset.Zero);
-        _replica.Receive(new SnapshotMessage { Group = Group, Part = SnapshotPart.Offer, From = Other, Transfer = 1, Point = point });
-        StateParts parts = StateParts.Empty with { Shares = ShareStates.Empty.With(Begun) };
-        byte[] state = ReplicaState.Write(_replica.Core.Membership, EpochHistory.Empty, new ProducerStates(10), parts);
-        _replica.Receive(new SnapshotEnding(Other, 1, new SnapshotEnd(point, state)));
-        Assert.Equal(checkpoints, _outside.Checkpoints.Count);
-    }
-
     /// <summary>The pool keeps all buffers that were in use at a time.</summary>
     [Fact]
     public void A_restart_needs_no_buffer_for_each_change_of_a_share_group()

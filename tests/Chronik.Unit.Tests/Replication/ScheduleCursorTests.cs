@@ -67,24 +67,6 @@ public sealed class ScheduleCursorTests : DeliveryRig
         Assert.Equal(["monday", "tuesday", "friday"], DeliverAfter(1));
     }
 
-    [Fact]
-    public void Level_5_keeps_its_format_and_level_6_continues_from_it()
-    {
-        Level = FeatureLevel.RecordAware;
-        LeadAlone();
-        ResumeAt(NowMs, version: 1);
-        Write("a", In(500));
-        Assert.Equal(["a"], DeliverAfter(500));
-        _time.AdjustTime(_time.GetUtcNow().AddSeconds(-500));
-        Write("b");
-        Write("d", In(20));
-        Write("c", In(10));
-        Assert.Equal(["b"], DeliverAfter(0));
-        Assert.False(_replica.Deliveries.Cursor!.IsExtended);
-        Level = FeatureLevel.Recoverable;
-        Assert.Equal(["c", "d"], DeliverAfter(600));
-    }
-
     private void ResumeAt(long timeMs, long version) =>
         Configure(Config with { Schedule = Config.Schedule! with { ResumeAtMs = timeMs, ResumeVersion = version } });
 }

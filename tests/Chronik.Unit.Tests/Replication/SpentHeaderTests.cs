@@ -78,12 +78,10 @@ public sealed class SpentHeaderTests : DeliveryRig
     [InlineData(".4377")]
     [InlineData(",5")]
     [InlineData("1E-1")]
-    public void A_fraction_is_rounded_up_and_needs_level_6(string fraction)
+    public void A_fraction_is_rounded_up(string fraction)
     {
         Write("a", In(1) + fraction);
         Assert.Equal(NowMs + 1_001, Assert.Single(Status.Next).DueMs);
-        Level = FeatureLevel.RecordAware;
-        Assert.Contains("chronik.level 6", Send(Record("key", "a", In(1) + fraction).Build()).Message);
     }
 
     private string[] NextHeaders()

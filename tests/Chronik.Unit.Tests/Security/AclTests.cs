@@ -249,7 +249,7 @@ public sealed class AclTests
 
     private static AclTable Table(params AclRule[] rules)
     {
-        World world = World.Operable();
+        World world = new();
         if (rules.Length > 0) Assert.All(world.Do(new CreateAcls(rules)).Results, World.Granted);
         return world.Image.Security.Acls;
     }

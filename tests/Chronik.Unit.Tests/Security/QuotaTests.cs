@@ -18,7 +18,7 @@ public sealed class QuotaTests
         Assert.Equal(256, expected.Length);
         for (int subset = 0; subset < 256; subset++)
         {
-            World world = World.Operable();
+            World world = new();
             for (int i = 0; i < Order.Length; i++)
                 if ((subset >> i & 1) != 0) Set(world, Order[i], QuotaKeys.ProducerByteRate, i + 1);
             double? limit = QuotaRules.Find(world.Image.Security, QuotaKeys.ProducerByteRate, "u", "c")?.Limit;
@@ -49,7 +49,7 @@ public sealed class QuotaTests
     [Fact]
     public void Clients_share_the_quota_of_their_user_and_have_default_quotas_for_themselves()
     {
-        World world = World.Operable();
+        World world = new();
         Set(world, new("u"), QuotaKeys.ProducerByteRate, 100);
         Set(world, new(null, ""), QuotaKeys.ProducerByteRate, 100);
         ClientQuotas quotas = new();
@@ -72,7 +72,7 @@ public sealed class QuotaTests
     [InlineData(8, 500)]
     public void Connections_that_pause_for_the_delay_are_together_at_the_limit(int connections, int bytes)
     {
-        World world = World.Operable();
+        World world = new();
         Set(world, new("u"), QuotaKeys.ProducerByteRate, 100);
         Set(world, new("u"), QuotaKeys.ConsumerByteRate, 100);
         ClientQuotas quotas = new();
@@ -100,7 +100,7 @@ public sealed class QuotaTests
     [Fact]
     public void A_fetch_above_the_quota_is_not_sent_and_not_counted()
     {
-        World world = World.Operable();
+        World world = new();
         Set(world, new("u"), QuotaKeys.ConsumerByteRate, 100);
         ClientQuotas quotas = new();
         Assert.Equal((0, true), Fetch(1000, 0));
@@ -115,7 +115,7 @@ public sealed class QuotaTests
     [Fact]
     public void A_batch_that_is_larger_than_the_quota_ever_allows_is_sent_alone()
     {
-        World world = World.Operable();
+        World world = new();
         Set(world, new("u"), QuotaKeys.ConsumerByteRate, 100);
         ClientQuotas quotas = new();
         Assert.Equal((40_000, true), quotas.RecordFetch(world.Image.Security, "u", "c", 5000, 0));
@@ -126,7 +126,7 @@ public sealed class QuotaTests
     [Fact]
     public void Too_much_processing_time_pauses_a_client_for_a_second_at_most()
     {
-        World world = World.Operable();
+        World world = new();
         Set(world, new("u"), QuotaKeys.RequestPercentage, 1);
         Assert.Equal(1000, new ClientQuotas().Record(world.Image.Security, QuotaKeys.RequestPercentage, "u", "c", 1000, 0));
     }
@@ -134,7 +134,7 @@ public sealed class QuotaTests
     [Fact]
     public void Partitions_may_be_created_in_a_burst_and_then_at_the_limit()
     {
-        World world = World.Operable();
+        World world = new();
         Set(world, new("u"), QuotaKeys.ControllerMutationRate, 10);
         ClientQuotas quotas = new();
         Assert.Equal(0, Take(110, isStrict: true, 0));
@@ -151,7 +151,7 @@ public sealed class QuotaTests
     [Fact]
     public void Connections_per_address_are_limited()
     {
-        World world = World.Operable();
+        World world = new();
         Set(world, new(null, null, ""), QuotaKeys.ConnectionCreationRate, 2);
         Set(world, new(null, null, "10.0.0.9"), QuotaKeys.ConnectionCreationRate, 1000);
         ClientQuotas quotas = new();
@@ -164,7 +164,7 @@ public sealed class QuotaTests
     [Fact]
     public void Inactive_clients_are_forgotten()
     {
-        World world = World.Operable();
+        World world = new();
         Set(world, new(null, ""), QuotaKeys.ProducerByteRate, 100);
         Set(world, new(null, ""), QuotaKeys.ControllerMutationRate, 1);
         ClientQuotas quotas = new();

@@ -9,7 +9,7 @@ internal sealed class TestUsers
 {
     public const string TokenKey = "secret";
 
-    private readonly World _world = World.Operable();
+    private readonly World _world = new();
 
     public TestUsers()
     {

@@ -26,8 +26,6 @@ internal sealed class FakeNodes(NodeId self) : INodes
     public bool IsStopping(NodeId node) => false;
 
     public KafkaOffset FollowedBy(NodeId node) => KafkaOffset.Unknown;
-
-    public int LevelWith(NodeId node) => FeatureLevel.Newest;
 }
 
 internal sealed class NoMeters : IReplicaMeters;

@@ -47,15 +47,12 @@ internal sealed record GroupOrder(string Group)
     }
 
     /// <summary>Changes nothing.</summary>
-    /// <exception cref="ClientException">The brokers, the cluster's level, the group's setting or an option rule order out.</exception>
+    /// <exception cref="ClientException">The brokers, the group's setting or an option rule order out.</exception>
     public async Task RequirePossibleAsync(KafkaCluster cluster, IReadOnlyList<SettingRow> known)
     {
-        const int Level = FeatureLevel.OrderedShares;
         if (IsIn(known)) return;
         if (known.FirstOrDefault(row => row.Name == Ordering) is not { } ordering)
             throw Refused($"the brokers do not know {Ordering}. Apache Kafka has no such setting, and an older Chronik needs an upgrade.");
-        if (!await ClusterLevel.IsAtLeastAsync(await cluster.AnyBrokerAsync(), Level))
-            throw Refused($"that needs {FeatureLevel.Name} {Level}. Upgrade all brokers, and then run: chronik cluster level {Level}");
         if (ordering.Source == Settings.OwnSource) throw Refused($"it has {Ordering}={ordering.Value}. To change that, run: {Command}");
         if (!MayChangeGroup) throw Refused($"it lacks {Ordering}, and ConfigureGroup is false. Run: {CommandFor(MissingIn(known))}");
     }

@@ -6,7 +6,7 @@ namespace Chronik.Groups;
 /// <param name="LastDropMs">In milliseconds since 1970.</param>
 internal sealed record ShareTally(long Running, long Retrying, long AwaitingLetter, long Dropped, long LastDropMs)
 {
-    /// <summary>Null unless the group has order, and records wait behind one. Older versions neither send nor read it.</summary>
+    /// <summary>Null unless the group has order, and records wait behind one.</summary>
     public BlockingTally? Blocking { get; init; }
 
     public void CopyTo(DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition result)

@@ -22,7 +22,7 @@ internal static class BrokerCommands
             return new ItemResult(KafkaError.UnsupportedVersion, message);
         }
 
-        BrokerImage broker = register.ToImage(draft.Image.Level);
+        BrokerImage broker = register.ToImage();
         if (draft.Image.Brokers.TryGetValue(register.Id, out BrokerImage? known))
         {
             if (known.IsLive && known.Directory != register.Directory && known.Directory != Guid.Empty)
@@ -51,12 +51,10 @@ internal static class BrokerCommands
     public static ItemResult Drain(Draft draft, DrainBroker drain)
     {
         MetadataImage image = draft.Image;
-        if (draft.RefuseBelowLevel(FeatureLevel.Operable, "Draining a broker") is { } refusal) return refusal.ToResult();
         if (!image.Brokers.TryGetValue(drain.Id, out BrokerImage? broker))
             return new ItemResult(KafkaError.BrokerIdNotRegistered, $"No broker has the id {drain.Id}.");
         bool leaves = drain.IsDraining && (drain.ThenRemove || broker.IsLeaving); // A plain drain request does not cancel a removal.
         bool isStandby = drain.IsDraining && !leaves && (drain.AsStandby || broker.IsStandby); // Nor does it end a standby.
-        if (isStandby && draft.RefuseBelowLevel(FeatureLevel.DataCenters, "A standby") is { } tooLow) return tooLow.ToResult();
         bool isRepeated = broker.IsDraining == drain.IsDraining && broker.IsLeaving == leaves && broker.IsStandby == isStandby;
         if (!isRepeated) draft.Add(new BrokerDrainingChanged(drain.Id, drain.IsDraining, leaves) { IsStandby = isStandby });
         if (!drain.IsDraining) return new ItemResult(KafkaError.None, null);
@@ -71,7 +69,6 @@ internal static class BrokerCommands
 
     public static ItemResult Demote(Draft draft, DemoteBroker demote)
     {
-        if (RefuseDemotionAt(draft.Image.Level) is { } refusal) return refusal;
         if (!draft.Image.Brokers.TryGetValue(demote.Id, out BrokerImage? broker))
             return new ItemResult(KafkaError.BrokerIdNotRegistered, $"No broker has the id {demote.Id}.");
         if (broker.IsDemoted == demote.IsDemoted)
@@ -86,14 +83,8 @@ internal static class BrokerCommands
         return new ItemResult(KafkaError.None, null);
     }
 
-    /// <summary>Null if a cluster at this level can demote brokers.</summary>
-    public static ItemResult? RefuseDemotionAt(int level) => level >= FeatureLevel.Demotable
-        ? null
-        : new(KafkaError.UnsupportedVersion, $"Demoting a broker needs {FeatureLevel.HowToReach(FeatureLevel.Demotable, level)}");
-
     public static ItemResult Unregister(Draft draft, UnregisterBroker unregister)
     {
-        if (draft.RefuseBelowLevel(FeatureLevel.Operable, "Removing a broker") is { } refusal) return refusal.ToResult();
         if (!draft.Image.Brokers.TryGetValue(unregister.Id, out BrokerImage? broker))
             return new ItemResult(KafkaError.BrokerIdNotRegistered, $"No broker has the id {unregister.Id}.");
         if (broker.IsLive)

@@ -34,13 +34,24 @@ internal static class ClusterCommands
         ];
         if (lacking.Count > 0) return Invalid($"Not every registered broker speaks it: {string.Join(", ", lacking)}.");
         if (change.Level > current) draft.Add(new LevelChanged(change.Level));
-        OperatorNotes notes = new();
-        // From this level on, a scheduled record's id applies to the whole topic. Existing schedules keep their ids per partition.
-        if (current < FeatureLevel.Recoverable) OldSchedules.KeepIdScope(draft, draft.Image.Topics.Values, notes);
-        return new ItemResult(KafkaError.None, notes.Text);
+        return new ItemResult(KafkaError.None, null);
 
         ItemResult Invalid(string reason) => new(
             KafkaError.InvalidUpdateVersion, $"Invalid update version {change.Level} for feature {FeatureLevel.Name}. {reason}");
+    }
+
+    /// <summary>
+    /// Records the level of the controller's data directory, if the log has a lower one. That happens in a new cluster, and when the nodes
+    /// have migrated their directories. Returns a note for the operator, or null.
+    /// </summary>
+    public static string? AdoptLevel(Draft draft, int level)
+    {
+        int current = draft.Image.Level;
+        if (current >= level) return null;
+        draft.Add(new LevelChanged(level));
+        OperatorNotes notes = new();
+        if (current <= OldSchedules.Level) OldSchedules.KeepIdScope(draft, notes);
+        return notes.Text;
     }
 
     public static ProducerIdsResult AllocateProducerIds(Draft draft, AllocateProducerIds allocate)

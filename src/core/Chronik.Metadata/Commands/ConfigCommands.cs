@@ -31,14 +31,6 @@ internal static class ConfigCommands
             yield return AlterOne(draft, alteration.Resource, duplicates, alteration.Changes, replacesAll: false);
     }
 
-    /// <summary>Why the cluster cannot compact logs yet; null if it can, or if the value does not ask for it.</summary>
-    public static string? RefuseCompaction(Draft draft, string topic, string name, string value) =>
-        TopicConfigs.Compacts(name, value) && !TopicNames.IsInternal(topic)
-            ? draft.RefuseBelowLevel(FeatureLevel.Compacting, "To compact logs")?.Message : null;
-
-    /// <summary>Why a known config cannot be set while older brokers, which would ignore it, may be in the cluster.</summary>
-    public static string? RefuseLevel(Draft draft, ConfigKey key) => draft.RefuseBelowLevel(key.Since, key.Name)?.Message;
-
     /// <summary>Why a topic cannot have its leaders in this data centre; null if it can, or if the value does not ask for it.</summary>
     public static string? RefuseDataCenter(Draft draft, string name, string value)
     {
@@ -124,10 +116,7 @@ internal static class ConfigCommands
             if (FindKey(resource, change.Key) is not null) value = Combine(draft, resource, change, configs);
         }
 
-        string? reason = RefuseValue(draft, resource, change.Key, value)
-            ?? RefuseCompaction(draft, resource.Name, change.Key, value)
-            ?? RefuseDataCenter(draft, change.Key, value)
-            ?? RefuseLevel(draft, FindKey(resource, change.Key)!);
+        string? reason = RefuseValue(draft, resource, change.Key, value) ?? RefuseDataCenter(draft, change.Key, value);
         if (reason is not null) return new(ErrorOf(resource), reason);
         configs = configs.SetItem(change.Key, ConfigValues.Canonical(FindKey(resource, change.Key)!, value));
         return null;
@@ -178,10 +167,8 @@ internal static class ConfigCommands
                 return new(KafkaError.InvalidRequest, "Subscription name can't be empty");
             case ConfigResourceKind.Group or ConfigResourceKind.ClientMetrics when resource.Name.Length > NameMax:
                 return new(KafkaError.InvalidRequest, $"The name has {resource.Name.Length} characters; at most {NameMax} are allowed.");
-            case ConfigResourceKind.Group:
-                return draft.RefuseBelowLevel(FeatureLevel.Secured, "A group with configs");
-            case ConfigResourceKind.ClientMetrics:
-                return draft.RefuseBelowLevel(FeatureLevel.Secured, "A subscription to client metrics");
+            case ConfigResourceKind.Group or ConfigResourceKind.ClientMetrics:
+                return null;
             default:
                 return new(
                     KafkaError.InvalidRequest,

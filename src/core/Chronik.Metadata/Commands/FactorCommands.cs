@@ -63,7 +63,6 @@ internal static class FactorCommands
 
     private static Refusal? Refuse(Draft draft, ChangeReplicationFactor change)
     {
-        if (draft.RefuseBelowLevel(FeatureLevel.Recoverable, "Changing the replication factor") is { } tooLow) return tooLow;
         if (change.Topic is { } name && !draft.Image.Topics.ContainsKey(name))
             return new(KafkaError.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
         int brokers = ReplicationFactors.UsableBrokers(draft.Image);

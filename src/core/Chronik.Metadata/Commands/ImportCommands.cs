@@ -30,7 +30,6 @@ internal static class ImportCommands
 
     private static Refusal? FindRefusal(Draft draft, TopicImage topic)
     {
-        if (draft.RefuseBelowLevel(FeatureLevel.ImportRestarts, "A restart of an import") is { } tooLow) return tooLow;
         if (ImportConfigs.SourceOf(topic.Configs) is null)
             return new(KafkaError.PolicyViolation, $"Only an unfinished copy can begin again: the topic has no {ImportConfigs.Source}.");
         if (!TopicCommands.IsDeletionEnabled(draft)) return new(KafkaError.TopicDeletionDisabled, TopicCommands.DeletionDisabled);

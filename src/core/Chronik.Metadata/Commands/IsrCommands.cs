@@ -12,7 +12,6 @@ internal static class IsrCommands
     /// </summary>
     public static ItemResult Change(Draft draft, NodeId leader, PartitionIsr change)
     {
-        if (draft.RefuseBelowLevel(FeatureLevel.Operable, "To record in-sync replicas") is { } refusal) return refusal.ToResult();
         if (!draft.Image.TopicsById.TryGetValue(change.Topic, out TopicImage? topic)
             || (uint)change.Partition >= (uint)topic.Partitions.Length)
             return new ItemResult(KafkaError.UnknownTopicOrPartition, $"There is no partition {change.Partition} of topic {change.Topic}.");

@@ -8,11 +8,7 @@ namespace Chronik.Metadata;
 /// A request of a client or a broker to change the metadata. <see cref="MetadataMachine.Decide"/> returns a result for each item.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record MetadataCommand
-{
-    /// <summary>The first level whose nodes know the command. A controller of an older version never receives it.</summary>
-    public virtual int Since => FeatureLevel.Oldest;
-}
+public abstract record MetadataCommand;
 
 /// <summary>Sets the cluster's id. The first command of each cluster. Returns one <see cref="ItemResult"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -63,9 +59,6 @@ public sealed record RestoreTopics(IReadOnlyList<TopicToRestore> Topics, int Epo
     /// <summary>Null if the old cluster has stored none.</summary>
     [JsonInclude]
     internal SettingsToRestore? Settings { get; init; }
-
-    public override int Since =>
-        Settings is not null || Topics.Any(topic => topic.Source is not null) ? FeatureLevel.Recoverable : FeatureLevel.RemoteStorage;
 }
 
 /// <param name="Records">The old cluster's settings, users, ACLs and quotas, as encoded metadata records.</param>
@@ -90,10 +83,7 @@ public sealed record DeleteTopics(IReadOnlyList<TopicReference> Topics) : Metada
 /// Replaces an unfinished copy with an empty one, in which the groups keep their offsets. Returns one <see cref="ItemResult"/>. Repeating
 /// the command does nothing.
 /// </summary>
-internal sealed record RestartImport(string Name, TopicId Id) : MetadataCommand
-{
-    public override int Since => FeatureLevel.ImportRestarts;
-}
+internal sealed record RestartImport(string Name, TopicId Id) : MetadataCommand;
 
 /// <param name="Name">Null if the id is given.</param>
 /// <param name="Id"><see cref="TopicId.None"/> if the name is given.</param>
@@ -159,16 +149,15 @@ public sealed record RegisterBroker(NodeId Id, ImmutableArray<BrokerEndpoint> En
     /// <summary>The protocol levels that it supports between brokers.</summary>
     public ProtocolVersions Protocol { get; init; } = ProtocolVersions.Current;
 
-    /// <summary>Recorded from <see cref="FeatureLevel.DataCenters"/> on.</summary>
     public string? DataCenter { get; init; }
 
-    /// <summary>The broker's entry in the metadata of a cluster at the given level.</summary>
-    public BrokerImage ToImage(int level) => new(Id, Endpoints, Rack)
+    /// <summary>The broker's entry in the metadata.</summary>
+    public BrokerImage ToImage() => new(Id, Endpoints, Rack)
     {
         Directory = Directory,
         Incarnation = Incarnation,
         Protocol = Protocol,
-        DataCenter = level >= FeatureLevel.DataCenters ? DataCenter : null,
+        DataCenter = DataCenter,
     };
 }
 
@@ -178,10 +167,7 @@ public sealed record RegisterBroker(NodeId Id, ImmutableArray<BrokerEndpoint> En
 /// </summary>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChangeLevel(int Level, bool ValidateOnly = false) : MetadataCommand
-{
-    public override int Since => FeatureLevel.Operable;
-}
+public sealed record ChangeLevel(int Level, bool ValidateOnly = false) : MetadataCommand;
 
 /// <summary>
 /// Reports the in-sync replicas of partitions. Returns an <see cref="ItemResult"/> per partition to their leader: FENCED_LEADER_EPOCH if a
@@ -189,10 +175,7 @@ public sealed record ChangeLevel(int Level, bool ValidateOnly = false) : Metadat
 /// </summary>
 /// <param name="Leader">The node that leads the partitions.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChangeIsr(NodeId Leader, IReadOnlyList<PartitionIsr> Partitions) : MetadataCommand
-{
-    public override int Since => FeatureLevel.Operable;
-}
+public sealed record ChangeIsr(NodeId Leader, IReadOnlyList<PartitionIsr> Partitions) : MetadataCommand;
 
 /// <summary>The in-sync replicas of a partition, including the leader, and the leader's epoch.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -209,8 +192,6 @@ public sealed record AlterReassignments(IReadOnlyList<Reassignment> Items, bool 
 {
     /// <summary>Whether the balancer sent the command. It leaves partitions alone for a while after an operator has placed some.</summary>
     public bool IsFromBalancer { get; init; }
-
-    public override int Since => FeatureLevel.Operable;
 }
 
 /// <summary>
@@ -219,10 +200,7 @@ public sealed record AlterReassignments(IReadOnlyList<Reassignment> Items, bool 
 /// </summary>
 /// <param name="Topic">Null for all topics.</param>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
-internal sealed record ChangeReplicationFactor(string? Topic, int Factor, bool ValidateOnly = false) : MetadataCommand
-{
-    public override int Since => FeatureLevel.Verifiable;
-}
+internal sealed record ChangeReplicationFactor(string? Topic, int Factor, bool ValidateOnly = false) : MetadataCommand;
 
 /// <param name="Target">The new brokers, the preferred leader first; null to cancel the current move.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -237,12 +215,8 @@ public sealed record Reassignment(string Topic, int Partition, IReadOnlyList<Nod
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CompleteReassignment(TopicId Topic, int Partition, LeaderEpoch Epoch, IReadOnlyList<NodeId> Voters) : MetadataCommand
 {
-    /// <summary>
-    /// The completed move (<see cref="PartitionImage.Move"/>). Null from nodes of an older version; only the voters identify the move then.
-    /// </summary>
+    /// <summary>The completed move (<see cref="PartitionImage.Move"/>); null if only the voters identify it.</summary>
     public KafkaOffset? Move { get; init; }
-
-    public override int Since => FeatureLevel.Operable;
 }
 
 /// <summary>
@@ -250,10 +224,7 @@ public sealed record CompleteReassignment(TopicId Topic, int Partition, LeaderEp
 /// again at once, and if it has replicas, because no other broker would replace them.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record UnregisterBroker(NodeId Id) : MetadataCommand
-{
-    public override int Since => FeatureLevel.Operable;
-}
+public sealed record UnregisterBroker(NodeId Id) : MetadataCommand;
 
 /// <summary>Marks a broker as live or down. Returns one <see cref="ItemResult"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -266,8 +237,6 @@ public sealed record ChangeLiveness(NodeId Id, bool IsLive) : MetadataCommand;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DrainBroker(NodeId Id, bool IsDraining) : MetadataCommand
 {
-    public override int Since => FeatureLevel.Operable;
-
     /// <summary>True to unregister the broker when it is empty.</summary>
     public bool ThenRemove { get; init; }
 
@@ -279,7 +248,4 @@ public sealed record DrainBroker(NodeId Id, bool IsDraining) : MetadataCommand
 /// Lets other brokers lead a broker's partitions, or ends that. Returns one <see cref="ItemResult"/>. Repeating the command changes
 /// nothing.
 /// </summary>
-internal sealed record DemoteBroker(NodeId Id, bool IsDemoted, bool ValidateOnly = false) : MetadataCommand
-{
-    public override int Since => FeatureLevel.Demotable;
-}
+internal sealed record DemoteBroker(NodeId Id, bool IsDemoted, bool ValidateOnly = false) : MetadataCommand;

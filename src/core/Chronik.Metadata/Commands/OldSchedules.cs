@@ -1,20 +1,19 @@
-using Chronik.Model;
-
 namespace Chronik.Metadata;
 
-/// <summary>Sets schedule.id.scope=partition on schedules from below level 6, when their cluster is upgraded or restored.</summary>
-/// <remarks>Below that level, a scheduled record's id applies only within its partition, and applications rely on that.</remarks>
+/// <summary>Sets schedule.id.scope=partition on the schedules of an old cluster, when it is migrated or restored.</summary>
 internal static class OldSchedules
 {
+    /// <summary>Up to this level, a scheduled record's id applies only within its partition, and applications rely on that.</summary>
+    public const int Level = 5;
+
     private const string Note =
         "These schedules keep separate ids in each partition. To let an id apply to all partitions, run 'chronik topic config NAME "
-        + $"{ScheduleConfigs.IdScope}=topic' at level 6 or higher";
+        + $"{ScheduleConfigs.IdScope}=topic'";
 
     /// <summary>Use the draft that adds the topic or raises the level, so that no producer sees the default scope in between.</summary>
-    public static void KeepIdScope(Draft draft, IEnumerable<TopicImage> topics, OperatorNotes notes)
+    public static void KeepIdScope(Draft draft, OperatorNotes notes)
     {
-        if (draft.Image.Level < FeatureLevel.Recoverable) return;
-        foreach (TopicImage topic in topics.Where(LacksScope).OrderBy(topic => topic.Name, StringComparer.Ordinal))
+        foreach (TopicImage topic in draft.Image.Topics.Values.Where(LacksScope).OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
             draft.Add(new ConfigChanged(ConfigResource.OfTopic(topic.Name), ScheduleConfigs.IdScope, ScheduleConfigs.PartitionScope));
             notes.Add(Note, topic.Name);

@@ -14,12 +14,10 @@ internal static class ReassignmentCommands
 {
     public static IEnumerable<ItemResult> Alter(Draft draft, AlterReassignments alter)
     {
-        Refusal? refusal = draft.RefuseBelowLevel(FeatureLevel.Operable, "To move partitions");
         HashSet<(string, int)> duplicates = Duplicates.Of(alter.Items.Select(item => (item.Topic, item.Partition)));
         foreach (Reassignment item in alter.Items)
         {
-            if (refusal is not null) yield return refusal.ToResult();
-            else if (duplicates.Contains((item.Topic, item.Partition)))
+            if (duplicates.Contains((item.Topic, item.Partition)))
                 yield return new ItemResult(KafkaError.InvalidRequest, $"{item.Topic}-{item.Partition} appears more than once.");
             else yield return AlterOne(draft, item, alter);
         }

@@ -14,8 +14,6 @@ internal static class RestoreCommands
     /// <summary>After a refusal, the caller must drop the records of the draft.</summary>
     public static ItemResult Restore(Draft draft, RestoreTopics restore)
     {
-        if (draft.RefuseBelowLevel(restore.Since, "To restore topics") is { } refusal)
-            return new ItemResult(refusal.Error, refusal.Message);
         // A repeated command does nothing. One topic proves the repetition, because all are restored together.
         if (draft.Image.Topics.Values.Any(topic => WasCreatedBy(restore, topic))) return new ItemResult(KafkaError.None, null);
         bool isUndo = restore.Topics is [{ Source: { Store: null } }];
@@ -41,11 +39,11 @@ internal static class RestoreCommands
             // If the factor had to be lowered, record the old one: the balancer adds the replicas when there are enough brokers.
             int factor = wanted.Topic.ReplicationFactor;
             bool needsOldFactor = topic.ReplicationFactor < factor && !ReplicationFactors.GrowsBeyond(draft.Image, topic.Name, factor);
-            if (needsOldFactor && draft.Image.Level >= FeatureLevel.Recoverable) draft.Add(new FactorWanted(wanted.Id, factor));
+            if (needsOldFactor) draft.Add(new FactorWanted(wanted.Id, factor));
         }
 
         // Only a backup from below level 6 has no settings.
-        if (!isUndo && restore.Settings is null) OldSchedules.KeepIdScope(draft, draft.Image.Topics.Values, notes);
+        if (!isUndo && restore.Settings is null) OldSchedules.KeepIdScope(draft, notes);
         return new ItemResult(KafkaError.None, notes.Text);
     }
 

@@ -116,10 +116,7 @@ internal static class TopicCommands
     private static string? RefuseConfig(Draft draft, string topic, string key, string? value)
     {
         if (value is null) return $"Null value not supported for topic configs: {key}";
-        return TopicConfigs.Refusal(key, value)
-            ?? ConfigCommands.RefuseCompaction(draft, topic, key, value)
-            ?? ConfigCommands.RefuseDataCenter(draft, key, value)
-            ?? ConfigCommands.RefuseLevel(draft, TopicConfigs.Find(key)!);
+        return TopicConfigs.Refusal(key, value) ?? ConfigCommands.RefuseDataCenter(draft, key, value);
     }
 
     private static Refusal? RefuseName(MetadataImage image, string name)
@@ -200,7 +197,6 @@ internal static class TopicCommands
     /// </summary>
     public static void AddIsr(Draft draft, TopicId id, int firstPartition)
     {
-        if (draft.Image.Level < FeatureLevel.Operable) return; // Lower levels do not record in-sync replicas.
         ImmutableArray<PartitionImage> partitions = draft.Image.TopicsById[id].Partitions;
         for (int i = firstPartition; i < partitions.Length; i++)
         {

@@ -128,12 +128,8 @@ public static class BrokerConfigs
         return Recorded(image, ConfigResource.ClusterDefaults, key) ?? ByName[key].Default;
     }
 
-    /// <summary>
-    /// True if the cluster now has enough brokers for a default of 3 replicas. Always false below level 7, where an older controller may
-    /// still use the default from the cluster's creation.
-    /// </summary>
-    private static bool HasGrown(MetadataImage image) =>
-        image.Level >= FeatureLevel.Verifiable && ReplicationFactors.UsableBrokers(image) >= ReplicationFactors.Safe;
+    /// <summary>True if the cluster now has enough brokers for a default of 3 replicas.</summary>
+    private static bool HasGrown(MetadataImage image) => ReplicationFactors.UsableBrokers(image) >= ReplicationFactors.Safe;
 
     private static string? Recorded(MetadataImage image, ConfigResource resource, string key) =>
         image.BrokerConfigs.TryGetValue(resource.Name, out ImmutableSortedDictionary<string, string>? configs)

@@ -73,9 +73,6 @@ public sealed record ConfigKey
     /// <summary>For a broker's config: true if it can change while the broker runs.</summary>
     public bool IsDynamic { get; init; }
 
-    /// <summary>The lowest level at which every broker obeys the config.</summary>
-    internal int Since { get; init; } = FeatureLevel.Oldest;
-
     /// <summary>Returns the reason why a value of the right type is wrong; null if it is correct.</summary>
     internal Func<string, string?> Check { get; init; } = _ => null;
 }

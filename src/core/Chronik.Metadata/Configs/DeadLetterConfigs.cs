@@ -13,8 +13,7 @@ internal static class DeadLetterConfigs
     /// <summary>The last user to set the topic or copy.record.enable. Only brokers set this config, and clients do not see it.</summary>
     public const string Author = "chronik.letters.author";
 
-    public static readonly ConfigKey AuthorKey =
-        Key(Author, ConfigType.String, "", "The user whose permissions limit the copies.") with { Since = FeatureLevel.Verifiable };
+    public static readonly ConfigKey AuthorKey = Key(Author, ConfigType.String, "", "The user whose permissions limit the copies.");
 
     public static readonly ConfigKey TopicKey =
         Key(Consent, ConfigType.Boolean, "false", "Whether share groups may use this topic for their dead letters.");
@@ -49,5 +48,5 @@ internal static class DeadLetterConfigs
     }
 
     private static ConfigKey Key(string name, ConfigType type, string value, string doc) =>
-        new() { Name = name, Type = type, Default = value, Check = _ => null, Since = FeatureLevel.RecordAware, Doc = doc };
+        new() { Name = name, Type = type, Default = value, Check = _ => null, Doc = doc };
 }

@@ -41,9 +41,9 @@ internal static class GroupConfigTable
             GroupConfigs.ShareRenewal, ConfigType.Boolean, "true", _ => null, "Whether a member may ask for more time for a record."),
         Backoff(GroupConfigs.ShareBackoff, 0, "The pause before a record's second delivery, in milliseconds. Each further one doubles."),
         Backoff(GroupConfigs.ShareBackoffMax, 300_000, "The pause between two deliveries grows up to this, in milliseconds."),
-        Since(FeatureLevel.OrderedShares, Other(
+        Other(
             GroupConfigs.ShareOrdering, ConfigType.String, "none", OneOf("none", GroupConfigs.ByKey),
-            "With key, a record is delivered only when all earlier records of its key in the partition are finished.")),
+            "With key, a record is delivered only when all earlier records of its key in the partition are finished."),
         .. DeadLetterConfigs.GroupKeys.Select(key => new Entry(key, null, null)),
         Number(
             GroupConfigs.StreamsStandbys, 0, lowest: 0, "How many further processes keep a copy of each task's state.",
@@ -105,12 +105,10 @@ internal static class GroupConfigTable
         new(new ConfigKey { Name = name, Type = type, Default = defaultValue, Check = check, Doc = doc }, null, null);
 
     private static Entry Ignored(string name, ConfigType type, string defaultValue, string why) =>
-        new(TopicConfigTable.IgnoredOfKafka44(name, type, defaultValue, null, why), null, null);
+        new(TopicConfigTable.Ignored(name, type, defaultValue, null, why), null, null);
 
     private static Entry Backoff(string name, int defaultValue, string doc) =>
-        Since(FeatureLevel.RecordAware, Other(name, ConfigType.Int, $"{defaultValue}", Range(0), doc));
-
-    private static Entry Since(int level, Entry entry) => entry with { Key = entry.Key with { Since = level } };
+        Other(name, ConfigType.Int, $"{defaultValue}", Range(0), doc);
 
     private static IEnumerable<ConfigKey> BrokerKeysOf(Entry entry)
     {

@@ -23,7 +23,6 @@ internal static class ImportConfigs
             Name = Source,
             Type = ConfigType.String,
             Default = "",
-            Since = FeatureLevel.Imports,
             Doc = "The ids of the cluster and the topic that `chronik import run` copies into this topic. Other writers get an error that "
                 + "they retry, until `chronik import finish` removes the setting.",
         },
@@ -32,7 +31,6 @@ internal static class ImportConfigs
             Name = ExactAt,
             Type = ConfigType.List,
             Default = "",
-            Since = FeatureLevel.ImportNotes,
             Check = CheckNumbers,
             Doc = "When a compacted copy was last known to have all tombstones of its source, in milliseconds since 1970, and the "
                 + "source's delete.retention.ms at that time. `chronik import` sets it.",
@@ -42,7 +40,6 @@ internal static class ImportConfigs
             Name = Ends,
             Type = ConfigType.List,
             Default = "",
-            Since = FeatureLevel.ImportNotes,
             Check = CheckNumbers,
             Doc = "Where each partition of the source ended when `chronik import finish` opened the topic. `chronik import status` "
                 + "reports later records there. Up to these offsets, consumers may name the source's leader epochs.",
@@ -52,7 +49,6 @@ internal static class ImportConfigs
             Name = Epoch,
             Type = ConfigType.Int,
             Default = "0",
-            Since = FeatureLevel.ImportNotes,
             Check = ConfigValues.Range(0, EpochMax),
             Doc = "All leaders of the topic have higher epochs. `chronik import run` sets it above those of the source, because Java's "
                 + "consumer ignores a leader whose epoch is below one that it has stored. Keep it, because a restore counts from it.",
@@ -62,7 +58,7 @@ internal static class ImportConfigs
     /// <summary>The numbers in a value of <see cref="Ends"/> or <see cref="ExactAt"/>.</summary>
     public static long[] ParseNumbers(string value) => [.. ConfigValues.List(value).Select(ConfigValues.Long)];
 
-    /// <summary>True for an unfinished copy, and from level 8 on for a finished one.</summary>
+    /// <summary>True for an unfinished copy, and for a finished one that has a note of its import.</summary>
     public static bool IsImported(IReadOnlyDictionary<string, string> configs) => Names.Any(configs.ContainsKey);
 
     /// <summary>Null unless the topic is being imported.</summary>

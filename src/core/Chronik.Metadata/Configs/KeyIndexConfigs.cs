@@ -18,7 +18,6 @@ internal static class KeyIndexConfigs
         Type = ConfigType.String,
         Default = "off",
         Check = ConfigValues.OneOf("off", "on", "versions"),
-        Since = FeatureLevel.RecordAware,
         Doc = "Whether records can be read by their key (on). With versions, which only a new topic can get, a record with the header "
             + "chronik.version must also be the next version of its key.",
     };
@@ -31,7 +30,6 @@ internal static class KeyIndexConfigs
             Type = ConfigType.Long,
             Default = "-1",
             Check = value => ConfigValues.Long(value) is -1 or >= 1000 ? null : "must be -1, or at least 1000",
-            Since = FeatureLevel.Recoverable,
             Doc = "With key.index=versions: the time in which deleted records leave all disks and the backup. It allows the header "
                 + "chronik.delete-to. A topic that has a time cannot return to -1, which is off.",
         },
@@ -41,7 +39,6 @@ internal static class KeyIndexConfigs
             Type = ConfigType.String,
             Default = "",
             Check = value => Ascii.IsValid(value) && !value.Contains(',') ? null : "must be the name of one header, in ASCII",
-            Since = FeatureLevel.Recoverable,
             Doc = "With key.index=versions and no compaction: a header whose values are indexed too. The journal finds tags by it.",
         },
         new()
@@ -50,7 +47,6 @@ internal static class KeyIndexConfigs
             Type = ConfigType.List,
             Default = "",
             Check = value => Ascii.IsValid(value) ? null : "must be names of headers, in ASCII",
-            Since = FeatureLevel.Recoverable,
             Doc = "With key.index=versions: the headers that each record must have. The item a|b demands one of the two.",
         },
     ];

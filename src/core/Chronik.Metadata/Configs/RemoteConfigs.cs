@@ -14,14 +14,13 @@ internal static class RemoteConfigs
 
     /// <summary>
     /// True if the topic has a copy in the object store. A restore needs committed offsets and schemas, but no transaction log, because it
-    /// ends all transactions. Below level 6 the brokers' default is ignored, because an older broker would delete such copies.
+    /// ends all transactions.
     /// </summary>
     public static bool IsRemote(MetadataImage image, TopicImage topic, NodeId node, BrokerSettings settings)
     {
         if (!settings.HasObjectStore) return false;
         if (topic.Name == TopicNames.ConsumerOffsets) return true;
-        if (image.Level < FeatureLevel.Recoverable || TopicNames.IsInternal(topic.Name))
-            return IsTrue(topic.Configs, RemoteStorageEnable);
+        if (TopicNames.IsInternal(topic.Name)) return IsTrue(topic.Configs, RemoteStorageEnable);
         return topic.Name == TopicNames.Schemas || IsRemote(key => Value(image, topic, node, settings, key));
     }
 
@@ -63,18 +62,8 @@ internal static class RemoteConfigs
         ? (LocalRetention(value, LocalRetentionMs, RetentionMs), LocalRetention(value, LocalRetentionBytes, RetentionBytes))
         : (-1, -1); // The brokers keep all records, even if their default for local retention is shortened later.
 
-    public static string? RefuseCompaction(TopicChange change) =>
-        IsTrue(change.Configs, RemoteStorageEnable) && Compacts(CleanupPolicy, change.Value(CleanupPolicy))
-            ? change.Draft.RefuseBelowLevel(FeatureLevel.Recoverable, "A compacted topic with remote.storage.enable=true")?.Message
-            : null;
-
-    public static string? RefuseCopyAll(Draft draft, string name, string value)
-    {
-        if (name != CopyAll) return null;
-        return ConfigValues.Boolean(value) && !draft.Context.Settings.HasObjectStore
-            ? NoStoreFor(CopyAll)
-            : draft.RefuseBelowLevel(FeatureLevel.Recoverable, CopyAll)?.Message;
-    }
+    public static string? RefuseCopyAll(Draft draft, string name, string value) =>
+        name == CopyAll && ConfigValues.Boolean(value) && !draft.Context.Settings.HasObjectStore ? NoStoreFor(CopyAll) : null;
 
     public static string? RefuseShorterLocalRetention(Func<string, string> value)
     {
@@ -91,13 +80,10 @@ internal static class RemoteConfigs
         ? RefuseLonger(value, LocalRetentionMs, RetentionMs) ?? RefuseLonger(value, LocalRetentionBytes, RetentionBytes)
         : null;
 
-    public static string? RefuseWithoutStore(TopicChange change)
-    {
-        if (!IsTrue(change.Configs, RemoteStorageEnable)) return null;
-        return change.Draft.Context.Settings.HasObjectStore
-            ? change.Draft.RefuseBelowLevel(FeatureLevel.RemoteStorage, "To copy records to an object store")?.Message
-            : NoStoreFor(RemoteStorageEnable);
-    }
+    public static string? RefuseWithoutStore(TopicChange change) =>
+        IsTrue(change.Configs, RemoteStorageEnable) && !change.Draft.Context.Settings.HasObjectStore
+            ? NoStoreFor(RemoteStorageEnable)
+            : null;
 
     /// <summary>
     /// Turning off remote.storage.enable deletes the topic's records in the object store, so the user must confirm it with a second config.

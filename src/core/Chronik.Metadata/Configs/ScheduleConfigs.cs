@@ -38,8 +38,7 @@ internal static class ScheduleConfigs
             "After a restore or a take-over: deliver all records that were due from this time on, also a second time."),
         Key(
             IdScope, ConfigType.String, "topic", ConfigValues.OneOf("topic", PartitionScope),
-            "Whether an id replaces and cancels records in the whole topic, or only in the partition that it is written to.")
-            with { Since = FeatureLevel.Recoverable },
+            "Whether an id replaces and cancels records in the whole topic, or only in the partition that it is written to."),
     ];
 
     /// <summary>Null for a topic without a schedule.</summary>
@@ -104,23 +103,14 @@ internal static class ScheduleConfigs
         return problem is null ? null : $"Invalid value for configuration {Target}: {problem}.";
     }
 
-    /// <summary>Below level 6, refuses a schedule.resume.at in a format that older nodes cannot parse.</summary>
-    public static string? RefuseNewerTime(TopicChange change)
-    {
-        int level = change.Draft.Image.Level;
-        string? part = DeliveryTime.FindNewerSyntax(Encoding.UTF8.GetBytes(change.Configs.GetValueOrDefault(ResumeAt, "")));
-        if (part is null || level >= FeatureLevel.Recoverable) return null;
-        return $"In {ResumeAt}, {part} needs {FeatureLevel.HowToReach(FeatureLevel.Recoverable, level)}";
-    }
-
     /// <summary>True if an id that is written to one partition must be looked for in the others.</summary>
-    public static bool SharesIds(MetadataImage image, TopicImage topic)
+    public static bool SharesIds(TopicImage topic)
     {
-        if (topic.Partitions.Length <= 1 || topic.Configs.IsEmpty || image.Level < FeatureLevel.Recoverable) return false;
+        if (topic.Partitions.Length <= 1 || topic.Configs.IsEmpty) return false;
         bool isSchedule = TargetOf(topic.Configs) is not null;
         return isSchedule && topic.Configs.GetValueOrDefault(IdScope) != PartitionScope;
     }
 
     private static ConfigKey Key(string name, ConfigType type, string value, Func<string, string?> check, string doc) =>
-        new() { Name = name, Type = type, Default = value, Check = check, Since = FeatureLevel.RecordAware, Doc = doc };
+        new() { Name = name, Type = type, Default = value, Check = check, Doc = doc };
 }

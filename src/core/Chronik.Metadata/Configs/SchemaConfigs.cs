@@ -24,7 +24,6 @@ internal static class SchemaConfigs
             Type = ConfigType.String,
             Default = "id",
             Check = ConfigValues.OneOf("id", Payload),
-            Since = FeatureLevel.RecordAware,
             Doc = "What schema validation checks: only the schema's id (id), or also that the bytes fit that schema (payload).",
         },
     ];
@@ -48,7 +47,6 @@ internal static class SchemaConfigs
         Type = ConfigType.String,
         Default = ByTopic,
         Check = ConfigValues.OneOf(ByTopic),
-        Since = FeatureLevel.Recoverable,
         Doc = $"How schema validation finds the subject of a {part}. Only the default is supported.",
     };
 
@@ -57,7 +55,6 @@ internal static class SchemaConfigs
         Name = name,
         Type = ConfigType.Boolean,
         Default = "false",
-        Since = FeatureLevel.RecordAware,
         Doc = $"Whether each {part} that is not null must name a schema of the subject TOPIC-{part}.",
     };
 }

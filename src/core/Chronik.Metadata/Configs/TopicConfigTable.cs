@@ -237,9 +237,9 @@ internal static class TopicConfigTable
             "false",
             OneOf("false"),
             "A replica without every committed record never leads; only 'false' is accepted."),
-        IgnoredOfKafka44("remote.copy.lag.bytes", ConfigType.Long, "-1", Range(-1), "The copy is a backup, so it is not delayed."),
-        IgnoredOfKafka44("remote.copy.lag.ms", ConfigType.Long, "0", Range(-1), "The copy is a backup, so it is not delayed."),
-        IgnoredOfKafka44(
+        Ignored("remote.copy.lag.bytes", ConfigType.Long, "-1", Range(-1), "The copy is a backup, so it is not delayed."),
+        Ignored("remote.copy.lag.ms", ConfigType.Long, "0", Range(-1), "The copy is a backup, so it is not delayed."),
+        Ignored(
             "max.decompressed.message.bytes", ConfigType.Int, "2147483639", OneOf("2147483639"),
             "There is no such limit for one record; only the default is accepted."),
         KeyIndexConfigs.Key,
@@ -247,14 +247,10 @@ internal static class TopicConfigTable
     }.Concat(KeyIndexConfigs.KeysForVersions).Concat(SchemaConfigs.Keys).Concat(ScheduleConfigs.Keys).Concat(ImportConfigs.Keys)
         .OrderBy(key => key.Name, StringComparer.Ordinal)];
 
-    /// <summary>Brokers below level 6 do not know these keys.</summary>
-    public static ConfigKey IgnoredOfKafka44(string name, ConfigType type, string value, Func<string, string?>? check, string why) =>
-        Ignored(name, type, value, check, why) with { Since = Model.FeatureLevel.Recoverable };
-
     private static ConfigKey Throttled(string name, string doc) =>
         new() { Name = name, Type = ConfigType.List, Default = "", Check = CheckThrottled, Doc = doc };
 
-    private static ConfigKey Ignored(string name, ConfigType type, string value, Func<string, string?>? check, string why) => new()
+    public static ConfigKey Ignored(string name, ConfigType type, string value, Func<string, string?>? check, string why) => new()
     {
         Name = name,
         Type = type,

@@ -23,7 +23,7 @@ public sealed class MetadataImage : ITopicCatalogue
     public string ClusterId { get; private init; } = "";
 
     /// <summary>The cluster's level (<see cref="FeatureLevel"/>), which limits the types of new records. It never decreases.</summary>
-    public int Level { get; private init; } = FeatureLevel.Oldest;
+    public int Level { get; private init; } = FeatureLevel.None;
 
     /// <summary>
     /// The first level that the log names, which tells the version that created the cluster; 0 if it names none. It may be a later level if
@@ -196,18 +196,6 @@ public sealed class MetadataImage : ITopicCatalogue
         PreferredCounts = from.PreferredCounts;
         NamesByShape = from.NamesByShape;
         HasRestoreSources = from.HasRestoreSources;
-    }
-
-    /// <summary>
-    /// True if consumers do not see the gap in offsets after a recovery until a record follows it. False during a rolling upgrade: older
-    /// brokers show the gap, and a group's coordinator must agree with the leaders.
-    /// </summary>
-    internal bool HidesJumps()
-    {
-        if (Level >= FeatureLevel.Verifiable) return true;
-        foreach ((_, BrokerImage broker) in Brokers)
-            if (broker.Protocol.Max < FeatureLevel.Verifiable) return false;
-        return true;
     }
 
     /// <summary>True if offsets that were committed with this id belong to the topic that has the name now.</summary>

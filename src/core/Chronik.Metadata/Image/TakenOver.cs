@@ -24,7 +24,7 @@ public static class TakenOver
         {
             // The topic now gets 1 replica. Record its old factor, so that the balancer adds replicas when brokers join.
             bool needsOldFactor = topic.FullFactor > 1 && !ReplicationFactors.GrowsBeyond(image, topic.Name, topic.FullFactor);
-            if (image.Level >= FeatureLevel.Recoverable && needsOldFactor) records.Add(new FactorWanted(topic.Id, topic.FullFactor));
+            if (needsOldFactor) records.Add(new FactorWanted(topic.Id, topic.FullFactor));
             for (int i = 0; i < topic.Partitions.Length; i++)
                 records.Add(new ReassignmentChanged(topic.Id, i, [self], [directory], Adding: [], Removing: []));
         }

@@ -36,11 +36,7 @@ public readonly record struct ConfigResource(ConfigResourceKind Kind, string Nam
 
 /// <summary>A change of the metadata, as one record of __cluster_metadata. See <see cref="MetadataRecordCodec"/> for the format.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record MetadataRecord
-{
-    /// <summary>The first level whose nodes can read the record. It is not written at lower levels.</summary>
-    public virtual int Since => FeatureLevel.Oldest;
-}
+public abstract record MetadataRecord;
 
 /// <summary>The cluster was created, or a standby has taken it over under a new id.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -48,10 +44,7 @@ public sealed record ClusterFormed(string ClusterId) : MetadataRecord;
 
 /// <summary>Raises the cluster's level. The records after it may need the new level.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LevelChanged(int Level) : MetadataRecord
-{
-    public override int Since => FeatureLevel.Operable;
-}
+public sealed record LevelChanged(int Level) : MetadataRecord;
 
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicCreated(
@@ -72,8 +65,6 @@ public sealed record TopicRestored(TopicId Id, int Epoch, int Partitions) : Meta
 {
     /// <summary>Null if the records come from the cluster's own store, which has the plan.</summary>
     internal RestoreSource? Source { get; init; }
-
-    public override int Since => Source is null ? FeatureLevel.RemoteStorage : FeatureLevel.Recoverable;
 }
 
 /// <summary>Where a restored topic's records come from, if they are objects of another cluster or of another topic.</summary>
@@ -92,20 +83,11 @@ public sealed record PartitionsAdded(TopicId Id, int First, ImmutableArray<Parti
 /// <summary>A leader has reported its partition's in-sync replicas.</summary>
 /// <param name="Isr">Includes the leader. In the order of the replicas.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record IsrChanged(TopicId Id, int Partition, LeaderEpoch Epoch, ImmutableArray<NodeId> Isr) : MetadataRecord
-{
-    public override int Since => FeatureLevel.Operable;
-}
+public sealed record IsrChanged(TopicId Id, int Partition, LeaderEpoch Epoch, ImmutableArray<NodeId> Isr) : MetadataRecord;
 
 /// <param name="Value">Null after the config was removed, so that the default applies.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigChanged(ConfigResource Resource, string Key, string? Value) : MetadataRecord
-{
-    /// <summary>Nodes of older versions would take a group's config for one of the broker with that name.</summary>
-    public override int Since => Resource.Kind is ConfigResourceKind.Topic or ConfigResourceKind.Broker
-        ? FeatureLevel.Oldest
-        : FeatureLevel.Secured;
-}
+public sealed record ConfigChanged(ConfigResource Resource, string Key, string? Value) : MetadataRecord;
 
 /// <summary>All producer ids below <paramref name="NextProducerId"/> are allocated.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -124,8 +106,6 @@ public sealed record BrokerRegistered(NodeId Id, ImmutableArray<BrokerEndpoint> 
     public ProtocolVersions Protocol { get; init; } = ProtocolVersions.First;
 
     public string? DataCenter { get; init; }
-
-    public override int Since => DataCenter is null ? FeatureLevel.Oldest : FeatureLevel.DataCenters;
 }
 
 /// <summary>A broker was unreachable for too long, or has returned. A registration also makes it live.</summary>
@@ -138,15 +118,10 @@ public sealed record BrokerDrainingChanged(NodeId Id, bool IsDraining, bool IsLe
 {
     /// <summary>True to give the broker a replica of every partition, which never votes; only if it drains.</summary>
     public bool IsStandby { get; init; }
-
-    public override int Since => IsStandby ? FeatureLevel.DataCenters : FeatureLevel.Operable;
 }
 
 /// <summary>Sets <see cref="BrokerImage.IsDemoted"/>.</summary>
-internal sealed record BrokerDemotionChanged(NodeId Id, bool IsDemoted) : MetadataRecord
-{
-    public override int Since => FeatureLevel.Demotable;
-}
+internal sealed record BrokerDemotionChanged(NodeId Id, bool IsDemoted) : MetadataRecord;
 
 /// <summary>A partition's move has started, changed or ended. The values replace those of the <see cref="PartitionImage"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -156,23 +131,14 @@ public sealed record ReassignmentChanged(
     ImmutableArray<NodeId> Replicas,
     ImmutableArray<Guid> Directories,
     ImmutableArray<NodeId> Adding,
-    ImmutableArray<NodeId> Removing) : MetadataRecord
-{
-    public override int Since => FeatureLevel.Operable;
-}
+    ImmutableArray<NodeId> Removing) : MetadataRecord;
 
 /// <summary>Sets <see cref="TopicImage.WantedFactor"/>.</summary>
-internal sealed record FactorWanted(TopicId Id, int Factor) : MetadataRecord
-{
-    public override int Since => FeatureLevel.Recoverable;
-}
+internal sealed record FactorWanted(TopicId Id, int Factor) : MetadataRecord;
 
 /// <summary>A broker was removed for good. A new registration brings it back.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BrokerUnregistered(NodeId Id) : MetadataRecord
-{
-    public override int Since => FeatureLevel.Operable;
-}
+public sealed record BrokerUnregistered(NodeId Id) : MetadataRecord;
 
 /// <summary>
 /// Cancels all records before it. The rest of the batch states the whole image again (<see cref="MetadataSnapshot.ToRecords"/>), so that

@@ -17,7 +17,6 @@ public sealed class MetadataFormatException(string message) : Exception(message)
 /// <remarks>
 /// A type keeps its number forever. A new field comes last, and raises the version of its type. A node reads all versions up to its own and
 /// refuses newer ones: if it skipped unknown fields, nodes of different versions would disagree on the metadata.
-/// <see cref="MetadataRecord.Since"/> names the cluster level that a record needs. The code that creates records checks it.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MetadataRecordCodec

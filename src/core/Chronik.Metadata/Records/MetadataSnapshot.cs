@@ -14,7 +14,7 @@ public static class MetadataSnapshot
     {
         List<MetadataRecord> records = [new MetadataRestated()];
         // The levels come first, because the next records may need them.
-        if (image.Level > FeatureLevel.Oldest)
+        if (image.Level > FeatureLevel.None)
             records.AddRange(new[] { image.FirstLevel, image.Level }.Distinct().Select(level => new LevelChanged(level)));
         if (image.ClusterId.Length > 0) records.Add(new ClusterFormed(image.ClusterId));
         foreach (BrokerImage broker in image.Brokers.Values.OrderBy(broker => broker.Id.Value))

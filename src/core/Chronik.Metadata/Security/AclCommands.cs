@@ -10,12 +10,12 @@ internal static class AclCommands
 
     public static IEnumerable<ItemResult> Create(Draft draft, CreateAcls create)
     {
-        Refusal? refusalOfAll = draft.RefuseBelowLevel(FeatureLevel.Secured, "An access control list");
-        if (create.Rules.Count > ChangesMax)
-            refusalOfAll ??= new Refusal(KafkaError.PolicyViolation, "Unable to perform excessively large batch operation.");
+        Refusal? refusalOfAll = create.Rules.Count > ChangesMax
+            ? new Refusal(KafkaError.PolicyViolation, "Unable to perform excessively large batch operation.")
+            : null;
         foreach (AclRule rule in create.Rules)
         {
-            string? reason = Refuse(rule) ?? RefuseNetwork(draft, rule);
+            string? reason = Refuse(rule) ?? RefuseNetwork(rule);
             if (refusalOfAll is null && reason is null && !draft.Image.Security.Acls.Contains(rule)) draft.Add(new AclAdded(rule));
             yield return refusalOfAll?.ToResult() ?? new ItemResult(reason is null ? KafkaError.None : KafkaError.InvalidRequest, reason);
         }
@@ -23,12 +23,10 @@ internal static class AclCommands
 
     public static IEnumerable<ItemResult> Delete(Draft draft, DeleteAcls delete)
     {
-        Refusal? refusalOfAll = draft.RefuseBelowLevel(FeatureLevel.Secured, "An access control list");
         int deleted = 0;
         foreach (AclFilter filter in delete.Filters)
         {
-            Refusal? refusal = refusalOfAll;
-            if (refusal is null && filter.Refusal is { } reason) refusal = new Refusal(KafkaError.InvalidRequest, reason);
+            Refusal? refusal = filter.Refusal is { } reason ? new(KafkaError.InvalidRequest, reason) : null;
             if (refusal is not null)
             {
                 yield return new AclsDeleted(refusal.Error, refusal.Message, []);
@@ -49,14 +47,10 @@ internal static class AclCommands
         }
     }
 
-    /// <summary>Refuses a network that is malformed, or that older brokers would ignore: such a rule would protect nothing.</summary>
-    private static string? RefuseNetwork(Draft draft, AclRule rule)
-    {
-        if (!AclNetwork.LooksLikeNetwork(rule.Host)) return null;
-        return AclNetwork.IsValid(rule.Host)
-            ? draft.RefuseBelowLevel(FeatureLevel.Recoverable, "An ACL for a network")?.Message
-            : $"The host {rule.Host} is no network. Write one as 10.0.0.0/8 or 2001:db8::/32.";
-    }
+    /// <summary>A rule for a malformed network would protect nothing.</summary>
+    private static string? RefuseNetwork(AclRule rule) => AclNetwork.LooksLikeNetwork(rule.Host) && !AclNetwork.IsValid(rule.Host)
+        ? $"The host {rule.Host} is no network. Write one as 10.0.0.0/8 or 2001:db8::/32."
+        : null;
 
     private static string? Refuse(AclRule rule)
     {

@@ -7,11 +7,10 @@ internal static class CredentialCommands
 {
     public static IEnumerable<ItemResult> Alter(Draft draft, AlterCredentials alter)
     {
-        Refusal? tooLow = draft.RefuseBelowLevel(FeatureLevel.Secured, "A user with a password");
         foreach (IGrouping<string, CredentialChange> changes in alter.Changes.GroupBy(change => change.User.Name, StringComparer.Ordinal))
         {
             CredentialChange change = changes.First();
-            Refusal? refusal = tooLow ?? Refuse(draft, change);
+            Refusal? refusal = Refuse(draft, change);
             if (refusal is null && changes.Skip(1).Any())
                 refusal = new Refusal(KafkaError.DuplicateResource, "A user credential cannot be altered twice in the same request");
             if (refusal is null) draft.Add(new ScramChanged(change.User, change.Credential));

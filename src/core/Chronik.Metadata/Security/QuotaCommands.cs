@@ -11,16 +11,9 @@ internal static class QuotaCommands
 
     public static IEnumerable<ItemResult> Alter(Draft draft, AlterQuotas alter)
     {
-        Refusal? tooLow = draft.RefuseBelowLevel(FeatureLevel.Secured, "A quota");
         HashSet<QuotaEntity> seen = [];
         foreach (QuotaAlteration entry in alter.Entries)
         {
-            if (tooLow is not null)
-            {
-                yield return tooLow.ToResult();
-                continue;
-            }
-
             string? reason = Parse(entry.Entity, out QuotaEntity entity);
             if (reason is null && !seen.Add(entity)) reason = $"Ignoring duplicate entity {entity}";
             reason ??= Refuse(entity, entry.Changes);

@@ -2,13 +2,9 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>A command that changes <see cref="SecurityImage"/>. Below its level each item is refused with UNSUPPORTED_VERSION.</summary>
+/// <summary>A command that changes <see cref="SecurityImage"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record SecurityCommand : MetadataCommand
-{
-    /// <inheritdoc/>
-    public override int Since => FeatureLevel.Secured;
-}
+public abstract record SecurityCommand : MetadataCommand;
 
 /// <summary>Adds ACLs. Answered by one <see cref="ItemResult"/> each; an existing ACL succeeds and changes nothing.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

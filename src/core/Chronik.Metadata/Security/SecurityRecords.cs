@@ -4,11 +4,7 @@ namespace Chronik.Metadata;
 
 /// <summary>A change of <see cref="SecurityImage"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record SecurityRecord : MetadataRecord
-{
-    /// <inheritdoc/>
-    public override int Since => FeatureLevel.Secured;
-}
+public abstract record SecurityRecord : MetadataRecord;
 
 /// <summary>An ACL was added.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

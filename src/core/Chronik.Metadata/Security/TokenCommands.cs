@@ -9,7 +9,6 @@ internal static class TokenCommands
 
     public static ItemResult Create(Draft draft, CreateToken create)
     {
-        if (draft.RefuseBelowLevel(FeatureLevel.Secured, "A delegation token") is { } tooLow) return tooLow.ToResult();
         IEnumerable<string> principals = create.Token.Renewers.Prepend(create.Token.Owner);
         if (principals.FirstOrDefault(principal => !DelegationToken.IsUser(principal)) is { } nonUser)
             return new ItemResult(KafkaError.InvalidPrincipalType, $"{nonUser} cannot own or renew a token: only a User can.");
@@ -21,8 +20,6 @@ internal static class TokenCommands
 
     public static TokenResult Extend(Draft draft, ExtendToken extend)
     {
-        if (draft.RefuseBelowLevel(FeatureLevel.Secured, "A delegation token") is { } tooLow)
-            return new(tooLow.Error, tooLow.Message, NoExpiry);
         if (!draft.Image.Security.Tokens.TryGetValue(extend.Id, out DelegationToken? token))
             return new(KafkaError.DelegationTokenNotFound, "Delegation Token is not found on server.", NoExpiry);
         if (!token.MayChange(extend.Principal))
@@ -43,7 +40,6 @@ internal static class TokenCommands
 
     public static ItemResult RemoveExpired(Draft draft, RemoveExpiredTokens remove)
     {
-        if (draft.RefuseBelowLevel(FeatureLevel.Secured, "A delegation token") is { } tooLow) return tooLow.ToResult();
         string[] expired = [.. draft.Image.Security.Tokens.Where(token => token.Value.ExpiresMs < remove.NowMs).Select(token => token.Key)];
         foreach (string id in expired.Order(StringComparer.Ordinal)) draft.Add(new TokenChanged(id, null));
         return new ItemResult(KafkaError.None, null);

@@ -3,7 +3,7 @@ namespace Chronik.Metadata;
 /// <summary>The topics that the object store has of a lost cluster, and that a new cluster restores.</summary>
 internal sealed record RestoreAnswer(string ClusterId, IReadOnlyList<RestoredTopicAnswer> Topics)
 {
-    /// <summary>How the new cluster differs from the old one. Null from a node of an older version.</summary>
+    /// <summary>How the new cluster differs from the old one.</summary>
     public IReadOnlyList<string>? Notes { get; init; }
 
     /// <summary>The time of the restore point; null if the restore has none.</summary>
@@ -12,7 +12,7 @@ internal sealed record RestoreAnswer(string ClusterId, IReadOnlyList<RestoredTop
     /// <summary>True if every partition ends at the restore point.</summary>
     public bool IsExact { get; init; }
 
-    /// <summary>About how much each broker downloads to its disk; 0 for a single topic, and from a node of an older version.</summary>
+    /// <summary>About how much each broker downloads to its disk; 0 for a single topic.</summary>
     public long BytesPerBroker { get; init; }
 }
 

@@ -42,16 +42,14 @@ public sealed record ClusterStatus
     [JsonInclude]
     internal BackupStatus? Backup { get; init; }
 
-    /// <summary>Null from a node of an older version.</summary>
     [JsonInclude]
     internal IReadOnlyList<RestoreStatus>? Restores { get; init; }
 
-    /// <summary>Null from a node of an older version.</summary>
     [JsonInclude]
     internal IReadOnlyList<TopicRisk>? AtRisk { get; init; }
 
     /// <summary>
-    /// True while the answering node may still lack metadata that was committed before it started. Always false from older versions.
+    /// True while the answering node may still lack metadata that was committed before it started.
     /// </summary>
     [JsonInclude]
     internal bool IsStarting { get; init; }
@@ -127,11 +125,11 @@ public sealed record NodeStatus
     /// <summary>A warning while the node's disk is far slower than those of the other nodes; otherwise null.</summary>
     public string? DiskProblem { get; init; }
 
-    /// <summary>True while an operator wants others to lead its partitions. Always false from older versions.</summary>
+    /// <summary>True while an operator wants others to lead its partitions.</summary>
     [JsonInclude]
     internal bool IsDemoted { get; init; }
 
-    /// <summary>Null for a node that may lead, and from older versions.</summary>
+    /// <summary>Null for a node that may lead.</summary>
     [JsonInclude]
     internal UnfitStatus? Unfit { get; init; }
 

@@ -42,9 +42,6 @@ internal ref struct ScheduleHeaders
     /// <summary>Why the headers are not understood; null if they are.</summary>
     public string? Flaw { get; private set; }
 
-    /// <summary>The part of the headers that a leader below level 6 would not understand; null for none.</summary>
-    public readonly string? NewerPart => _mark is not null ? $"the header {SpentMark.Name}" : DeliveryTime.FindNewerSyntax(_time);
-
     public static ScheduleHeaders Read(in RecordView record)
     {
         ScheduleHeaders read = default;
@@ -88,7 +85,7 @@ internal ref struct ScheduleHeaders
     }
 
     /// <summary>Adds a record's headers to its delivery, with at most one time and one id.</summary>
-    public static void Copy(in RecordView record, RecordRewriter delivery, bool marksSpent)
+    public static void Copy(in RecordView record, RecordRewriter delivery)
     {
         ScheduleHeaders read = Read(record);
         ReadOnlySpan<byte> time = read._time.IsEmpty ? read._spentTime : read._time;
@@ -102,7 +99,7 @@ internal ref struct ScheduleHeaders
             delivery.AddHeader(header);
         }
 
-        if (marksSpent && mark != default) mark.AddTo(delivery);
+        if (mark != default) mark.AddTo(delivery);
     }
 
     public readonly long DueMs(long appendedMs, long delayMs) => Math.Max(appendedMs, AtMs ?? (appendedMs + delayMs));

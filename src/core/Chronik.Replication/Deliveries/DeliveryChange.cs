@@ -21,7 +21,7 @@ internal sealed record DeliveryChange(string Source, Delivery? Open)
     public const string Schedule = "";
 
     private const byte PlainFormat = 1;
-    private const byte ExtendedFormat = 2; // From level 6 on, for a cursor that needs it.
+    private const byte ExtendedFormat = 2; // For a cursor that needs it.
 
     /// <summary>How far the scheduled records have been taken for delivery; null if that does not change.</summary>
     public ScheduleCursor? Cursor { get; init; }
@@ -47,9 +47,6 @@ internal sealed record DeliveryChange(string Source, Delivery? Open)
     }
 
     public static DeliveryChange Read(ReadOnlySpan<byte> payload) => ReadFrom(new BinaryReader(new MemoryStream(payload.ToArray())));
-
-    public static int LevelOf(ReadOnlySpan<byte> payload) =>
-        payload is [ExtendedFormat, ..] ? FeatureLevel.ExtendedSchedules : FeatureLevel.RecordAware;
 
     public byte[] ToBytes()
     {

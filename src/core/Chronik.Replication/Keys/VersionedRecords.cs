@@ -14,8 +14,7 @@ internal static class VersionedRecords
         int home = Partitioner.PartitionOf(record.Key, group.Config.VersionedPartitions);
         if (home != group.Name.Partition) return $"its key belongs in partition {home}. With librdkafka, set partitioner=murmur2_random";
         bool isEvent = version != VersionHeader.Missing && !record.IsValueNull; // A record with a version and a value is no mark.
-        if (!isEvent && DeletionMark.HasHeaderOrMisspelling(record) && group.Node.Level() >= FeatureLevel.DeletionMarks)
-            return FlawOfMark(group.Config, record, acks);
+        if (!isEvent && DeletionMark.HasHeaderOrMisspelling(record)) return FlawOfMark(group.Config, record, acks);
         return FlawOfVersion(group.Config, record, version, acks) ?? MissingHeader(record, group.Config.RequiredHeaders);
     }
 
@@ -25,7 +24,6 @@ internal static class VersionedRecords
         if (version == VersionHeader.Invalid) return $"{Header} must appear once, with a decimal number from 1 as text";
         if (version != VersionHeader.Missing) return acks == RequiredAcks.All ? null : $"{Header} needs acks=all";
         if (VersionHeader.IsMisspelt(record)) return $"a header looks like {VersionHeader.Name}, but must be spelt exactly so";
-        if (DeletionMark.Read(record) is not null) return $"{DeletionMark.Name} needs a cluster at level {FeatureLevel.DeletionMarks}";
         if (record.IsValueNull) return $"a tombstone needs {Header}";
         return config.IsCompacted ? $"a compacted topic with key.index=versions needs {Header}" : null;
     }

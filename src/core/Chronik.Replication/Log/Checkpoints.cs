@@ -24,15 +24,13 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
 
     /// <summary>
     /// Starts a checkpoint, or notes that one is wanted. It must wait for the previous checkpoint, for the installation of a snapshot, and
-    /// until this node's WAL has all applied entries. Below feature level 2, it must also wait while the log has batches ahead of its
-    /// entries.
+    /// until this node's WAL has all applied entries.
     /// </summary>
     public void Start()
     {
         RaftCore core = group.Core;
-        bool awaitsEntries = machine.IsAhead && group.Node.Level() < FeatureLevel.ResumableSnapshots;
         bool awaitsWal = core.AppliedIndex > core.DurableIndex;
-        _isWanted = IsInProgress || awaitsEntries || awaitsWal || IsInstalling;
+        _isWanted = IsInProgress || awaitsWal || IsInstalling;
         if (_isWanted) return;
         IsInProgress = true;
         _receivedBytes = 0;
@@ -69,6 +67,6 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
     public void CountSnapshotBytes(int bytes)
     {
         _receivedBytes += bytes;
-        if (_receivedBytes >= group.Node.Storage.CheckpointBytes && group.Node.Level() >= FeatureLevel.ResumableSnapshots) Start();
+        if (_receivedBytes >= group.Node.Storage.CheckpointBytes) Start();
     }
 }

@@ -11,7 +11,7 @@ internal sealed class Compaction(GroupContext group, StateMachine machine, ViewP
     {
         TopicConfig config = group.Config;
         bool isWanted = group is { HasCurrentConfig: true, IsMetadata: false } && (config.IsCompacted || config.EraseMs is not null);
-        if (!isWanted || machine.IsAhead || group.Node.Level() < FeatureLevel.Compacting) return null;
+        if (!isWanted || machine.IsAhead) return null;
         // A pass stores its time, and expires tombstones by it. A time that is too late would remove tombstones early in this pass, and one
         // that is too early would do so in a later pass.
         if (config.IsCompacted && group.Node.MayClockBeAhead) return null;

@@ -22,7 +22,6 @@ internal sealed class DirectWriter(GroupContext group, PartitionLog log, HeldPay
 
         // Without a sync, a reference could survive a power failure that its batch does not.
         if (group.Config.Durability != Durability.Fsync) return null;
-        if (group.Node.Level() < FeatureLevel.WalReferences && !group.Has(ReplicaFault.ReferAtAnyLevel)) return null;
         if (log.HasPlaced) return log.Place(entries);
 
         // The batches of earlier writes come first in the segment.

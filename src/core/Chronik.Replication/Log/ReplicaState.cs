@@ -47,14 +47,6 @@ internal static class ReplicaState
     public static byte[] Rewrite(ReadOnlyMemory<byte> state, Membership members, EpochHistory epochs, ProducerStates producers) =>
         Write(members, epochs, producers, ReadParts(state));
 
-    /// <summary>The lowest feature level whose programs know all parts in front of a state.</summary>
-    public static int LevelOfParts(ReadOnlyMemory<byte> state)
-    {
-        int level = FeatureLevel.Oldest;
-        for (; FirstPart(state) is { } part; state = SkipPart(state)) level = Math.Max(level, part.Level);
-        return level;
-    }
-
     public static StateParts ReadParts(ReadOnlyMemory<byte> state) => StateParts.Read(part => FindPart(state, part));
 
     /// <summary>Fills <paramref name="producers"/>, and returns the rest. Old checkpoints have no members (null).</summary>

@@ -55,7 +55,7 @@ internal sealed class Retention(
     {
         PartitionLog log = machine.Log;
         KafkaOffset firstGap = machine.Remote.CoveredFrom(log.LogStartOffset);
-        KafkaOffset copiedTo = group.Node.Level() >= FeatureLevel.TieredGaps ? PassEmptyGaps(firstGap) : firstGap;
+        KafkaOffset copiedTo = PassEmptyGaps(firstGap);
         if (copiedTo == log.LogStartOffset) return;
         KafkaOffset limit = firstWaiting < copiedTo ? firstWaiting : copiedTo;
         KafkaOffset localStart =

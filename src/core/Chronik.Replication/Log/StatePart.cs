@@ -7,10 +7,7 @@ namespace Chronik.Replication;
 /// <param name="Kind">The entries that create the part.</param>
 internal abstract record StatePart(byte Format, EntryKind Kind)
 {
-    /// <summary>The lowest feature level whose programs know the part.</summary>
-    public int Level { get; init; } = FeatureLevel.Of(Kind);
-
-    /// <summary>An empty part is not stored, so that programs below its level can read the rest.</summary>
+    /// <summary>An empty part is not stored.</summary>
     public abstract bool IsEmptyIn(StateParts parts);
 
     public abstract void WriteTo(BinaryWriter writer, StateParts parts);

@@ -25,7 +25,6 @@ internal readonly record struct StateParts(DeliveryStates Deliveries, ShareState
     private static readonly StatePart<ShareStates> ExtendedSharesPart = SharesPart with
     {
         Format = 7,
-        Level = FeatureLevel.ExtendedShares,
         IsEmpty = shares => !shares.IsExtended,
         Read = reader => ShareStates.ReadFrom(reader, isExtended: true),
     };

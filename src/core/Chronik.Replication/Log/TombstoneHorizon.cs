@@ -27,7 +27,7 @@ internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine,
     public void QueryMembers()
     {
         RaftCore core = group.Core;
-        if (!leadership.IsServing || group.Node.Level() < FeatureLevel.Compacting) return;
+        if (!leadership.IsServing) return;
         if (machine.Log.Compaction.DurablyCleanedTo <= machine.Log.Compaction.TombstonesMayGoTo) return;
         if (machine.LogStartOffset < machine.Log.LogStartOffset) return; // No member compacts the records that only the object store has.
         _askedMembers = core.Membership;
@@ -88,11 +88,6 @@ internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine,
         foreach (NodeId member in group.Others) Send(member, part, round, machine.Log.Compaction.TombstonesMayGoTo);
     }
 
-    private void Send(NodeId to, SnapshotPart part, long round, KafkaOffset offset)
-    {
-        int level = group.Node.Nodes.LevelWith(to);
-        if (level < FeatureLevel.Compacting) return;
-        group.Effects.Send(
-            to, new SnapshotMessage { Group = group.Id, Part = part, Level = level, Transfer = round, Offset = offset });
-    }
+    private void Send(NodeId to, SnapshotPart part, long round, KafkaOffset offset) =>
+        group.Effects.Send(to, new SnapshotMessage { Group = group.Id, Part = part, Transfer = round, Offset = offset });
 }

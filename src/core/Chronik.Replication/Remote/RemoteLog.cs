@@ -159,24 +159,12 @@ public sealed class RemoteLog
 
     internal void WriteTo(BinaryWriter writer)
     {
-        bool hasRewrites = HasRewrites;
-        bool hasErasure = ErasedTo > KafkaOffset.Zero;
-        bool hasTransactions = TransactionsTo > KafkaOffset.Zero;
-        bool isPacked = Listed.Any(range => range.IsJoined);
-        byte flags = WithLogStart;
-        if (isPacked) flags |= Packed;
-        if (IsRestored) flags |= Restored;
-        if (hasRewrites) flags |= WithRewrites;
-        if (hasErasure) flags |= WithErasure;
-        if (hasTransactions) flags |= WithTransactions;
-
         writer.Write(End.Value);
-        writer.Write(flags);
+        writer.Write((byte)(WithLogStart | Packed | WithErasure | WithTransactions | (IsRestored ? Restored : 0)));
         writer.Write(LogStart.Value);
-        if (isPacked) WritePacked(writer, Listed);
-        else Write(writer, Listed, hasRewrites, hasTransactions);
-        if (hasErasure) writer.Write(ErasedTo.Value);
-        if (hasTransactions) writer.Write(TransactionsTo.Value);
+        WritePacked(writer, Listed);
+        writer.Write(ErasedTo.Value);
+        writer.Write(TransactionsTo.Value);
     }
 
     internal static RemoteLog ReadFrom(BinaryReader reader)
@@ -193,23 +181,6 @@ public sealed class RemoteLog
             ErasedTo = new KafkaOffset((flags & WithErasure) != 0 ? reader.ReadInt64() : 0),
             TransactionsTo = new KafkaOffset(hasTransactions ? reader.ReadInt64() : 0),
         };
-    }
-
-    internal static void Write(
-        BinaryWriter writer, IReadOnlyCollection<RemoteRange> ranges, bool withRewrites = false, bool withTransactions = false)
-    {
-        writer.Write(ranges.Count);
-        foreach (RemoteRange range in ranges)
-        {
-            writer.Write(range.First.Value);
-            writer.Write(range.Next.Value);
-            writer.Write(range.Epoch.Value);
-            writer.Write(range.LogStart.Value);
-            writer.Write(range.Bytes);
-            writer.Write(range.MaxTimestamp);
-            if (withRewrites) writer.Write(range.Number);
-            if (withTransactions) writer.Write(range.TransactionsTo.Value);
-        }
     }
 
     /// <summary><c>areComplete</c> is false for the oldest format, whose ranges have no size and no timestamp.</summary>

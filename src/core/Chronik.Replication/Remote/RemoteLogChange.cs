@@ -37,7 +37,7 @@ public sealed record RemoteLogChange
     /// <summary>If the first one is rewritten, they replace the ranges from there on.</summary>
     public IReadOnlyList<RemoteRange> Added { get; init; } = [];
 
-    /// <summary>For a rewrite: the new <see cref="RemoteLog.ErasedTo"/>. Since level 7, it may come without ranges.</summary>
+    /// <summary>For a rewrite: the new <see cref="RemoteLog.ErasedTo"/>. It may come without ranges.</summary>
     internal KafkaOffset ErasedTo { get; init; }
 
     /// <summary>Replaces its parts, if the log still lists them. Such a change adds no ranges.</summary>
@@ -59,27 +59,20 @@ public sealed record RemoteLogChange
     internal KafkaOffset AddedStart =>
         Added.Count == 0 ? KafkaOffset.Zero : new KafkaOffset(Math.Max(Added[0].First.Value, Added[^1].LogStart.Value));
 
-    /// <param name="mayPack">True if all nodes can read packed ranges, which keep the entry of a restore small.</param>
-    internal byte[] ToBytes(bool mayPack = false)
+    internal byte[] ToBytes()
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
-        byte version = mayPack && Added.Count > 1 ? VersionPacked : OldestVersion();
-        writer.Write(version);
+        writer.Write(VersionPacked);
         writer.Write(Forgets);
         writer.Write(CompletesRestore);
         writer.Write(ExpectedEnd.Value);
         writer.Write(End.Value);
         writer.Write(LocalStart.Value);
-        if (version >= VersionPacked) RemoteLog.WritePacked(writer, Added);
-        else RemoteLog.Write(writer, Added, version >= VersionWithRewrites, version >= VersionWithTransactions);
-        if (version >= VersionWithErasure) writer.Write(ErasedTo.Value);
-        if (version >= VersionPacked)
-        {
-            writer.Write(PassesGaps);
-            RemoteLog.WritePacked(writer, Joined is { } joined ? [joined] : []);
-        }
-
+        RemoteLog.WritePacked(writer, Added);
+        writer.Write(ErasedTo.Value);
+        writer.Write(PassesGaps);
+        RemoteLog.WritePacked(writer, Joined is { } joined ? [joined] : []);
         writer.Flush();
         return bytes.ToArray();
     }
@@ -105,14 +98,5 @@ public sealed record RemoteLogChange
             PassesGaps = version >= VersionPacked && reader.ReadBoolean(),
             Joined = version >= VersionPacked && RemoteLog.ReadPacked(reader) is [var joined] ? joined : null,
         };
-    }
-
-    /// <summary>The oldest version that holds this change, so that older nodes can read all that their level allows.</summary>
-    private byte OldestVersion()
-    {
-        if (Joined is not null || PassesGaps || Added.Any(range => range.IsJoined)) return VersionPacked;
-        if (Added.Any(range => range.HasTransactions)) return VersionWithTransactions;
-        if (ErasedTo > KafkaOffset.Zero) return VersionWithErasure;
-        return Added.Any(range => range.IsRewritten) ? VersionWithRewrites : Version;
     }
 }

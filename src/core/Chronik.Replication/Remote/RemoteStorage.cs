@@ -24,7 +24,7 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
     {
         // A second completion would set share groups and the schedule back after they have begun.
         bool mayChange = change.CompletesRestore ? CanRestore && !IsPending(EntryKind.Remote) : group.Core.HasCommittedInTerm;
-        if (!mayChange || group.Node.Level() < FeatureLevel.RemoteStorage) return false;
+        if (!mayChange) return false;
         if (machine.Remote.IsEmpty && change.MayBeFirst)
         {
             if (IsPending(EntryKind.LogStart)) return false; // The partition's start is not known yet.
@@ -38,7 +38,7 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
             Add(EntryKind.Share, new ShareChange(ShareChangeKind.Start, id) { Start = start > logStart ? start : logStart }.ToBytes());
         if (change.Cursor is { } cursor)
             Add(EntryKind.Move, new DeliveryChange(DeliveryChange.Schedule, null) { Cursor = cursor }.ToBytes());
-        Add(EntryKind.Remote, change.ToBytes(mayPack: group.Node.Level() >= FeatureLevel.JoinedRanges));
+        Add(EntryKind.Remote, change.ToBytes());
         bool accepted = raft.Step(RaftInput.Propose(entries));
         foreach (ProposedEntry entry in entries) entry.Payload.Release();
         return accepted;

@@ -13,8 +13,7 @@ namespace Chronik.Replication;
 /// A run is the records of one batch that are cached together. A record's place is its due time and offset, which give the order of
 /// delivery. The candidates are the waiting records of the batch that is being read.
 /// </remarks>
-/// <param name="marksSpent">True if a delivered record gets a header that marks its due time and its id as used.</param>
-internal sealed class ReadyRecords(GroupContext group, StateMachine machine, WaitingRecords waiting, bool marksSpent)
+internal sealed class ReadyRecords(GroupContext group, StateMachine machine, WaitingRecords waiting)
 {
     private const int RecordsMin = 8; // A smaller batch is cheap to read again.
     private const int EntryBytes = 56;
@@ -49,7 +48,7 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
     public Range Rewrite(in RecordView record, RecordRewriter rewriter)
     {
         rewriter.BeginRecord(record);
-        ScheduleHeaders.Copy(record, rewriter, marksSpent);
+        ScheduleHeaders.Copy(record, rewriter);
         rewriter.AddHeader(ScheduleHeaders.Source, _sourceHeaderPrefix, record.Offset.Value);
         return rewriter.EndRecord();
     }

@@ -12,8 +12,6 @@ namespace Chronik.Replication;
 internal sealed class Schedule(GroupContext group, StateMachine machine) : IDeliverySource
 {
     private const string NeedsResume = "the topic was restored. Set schedule.resume.at to the time in the past from which to deliver";
-    private const string ClockWentBack = "the clock has gone back. Below level 6, new records may be late until it catches up";
-    private const long ClockSlackMs = 60_000;
     private const long ClockCheckMs = 1_000; // No event tells a schedule that the nodes agree on the time.
 
     private readonly ScheduleReader _reader = new(group, machine);
@@ -30,8 +28,6 @@ internal sealed class Schedule(GroupContext group, StateMachine machine) : IDeli
 
     public bool IsReading => !_reader.HasReadAll && !group.Has(ReplicaFault.DeliverBeforeRead);
 
-    public string? Problem => WhyUnread ?? (HasClockGoneBack && group.Node.Level() < FeatureLevel.ExtendedSchedules ? ClockWentBack : null);
-
     /// <summary>Retention must keep the records from here on.</summary>
     public KafkaOffset Oldest => new(InFlight.Select(record => record.Offset).Append(_reader.Oldest).Min());
 
@@ -39,9 +35,7 @@ internal sealed class Schedule(GroupContext group, StateMachine machine) : IDeli
 
     private long NowMs => group.Node.ExpiryMs;
 
-    private bool HasClockGoneBack => _reader.Cursor?.Last.DueMs > group.Node.NowMs + ClockSlackMs;
-
-    private string? WhyUnread => _reader switch
+    public string? Problem => _reader switch
     {
         { AwaitsResume: true } => NeedsResume,
         { Tail: { IsRead: false, IsFull: true } } => $"an open transaction must end first: {group.Node.ScheduleMemory.Shortage}",
@@ -61,7 +55,7 @@ internal sealed class Schedule(GroupContext group, StateMachine machine) : IDeli
 
     public FoundIds FindIds(IReadOnlyList<KeyId> ids)
     {
-        if (!_reader.HasReadAll) return new([], WhyUnread ?? "its leader still reads the log");
+        if (!_reader.HasReadAll) return new([], Problem ?? "its leader still reads the log");
         if (LeftOut > 0) return new([], group.Node.ScheduleMemory.Shortage);
         List<FoundId> found = [];
         List<NamedRecord> records = [];
@@ -103,15 +97,8 @@ internal sealed class Schedule(GroupContext group, StateMachine machine) : IDeli
         return (new DeliveryChange(DeliveryChange.Schedule, delivery) { Cursor = cursor }, null);
     }
 
-    /// <summary>
-    /// Removes cancelled records from the open delivery; null if none is left. Below level 6, a partly cancelled delivery stays whole,
-    /// because its target would not recognise a shorter batch as a duplicate.
-    /// </summary>
-    public Delivery? Trim(Delivery open)
-    {
-        Delivery? rest = _reader.InFlight!.Trim(open);
-        return rest is null || group.Node.Level() >= FeatureLevel.ExtendedSchedules ? rest : open;
-    }
+    /// <summary>Removes cancelled records from the open delivery; null if none is left.</summary>
+    public Delivery? Trim(Delivery open) => _reader.InFlight!.Trim(open);
 
     public string? FindObstacle(TopicConfig target) =>
         target.IsCompacted && _reader.InFlight!.FindKeyless() is { } offset ? LacksKey(offset) : null;
@@ -142,8 +129,8 @@ internal sealed class Schedule(GroupContext group, StateMachine machine) : IDeli
 
             if (needsKeys && !RecordRewriter.HasKey(rewritten)) return LacksKey(record.Offset);
 
-            // From level 6 on, a delivery may add a header that marks the record's due time and id as used. That header does not count
-            // towards the limit, or records that were accepted at a lower level might not fit.
+            // A delivery may add a header that marks the record's due time and id as used. That header does not count towards the limit,
+            // or records that version 0.3 has accepted might not fit.
             if (!batch.TryAdd(rewritten, codec, SpentMark.Bytes))
                 return $"the record at offset {record.Offset} is too large: {batch.Limit}";
         }

@@ -32,7 +32,7 @@ internal sealed record ScheduleCursor(long Oldest, long Mark, WaitingRecord Last
     /// <summary>The end of the log at the last resume. Before it, an id may have been used again after its record's delivery.</summary>
     public long RepeatsTo { get; init; }
 
-    /// <summary>True if the cursor has a part that only level 6 stores.</summary>
+    /// <summary>True if the cursor has a part that the plain format lacks.</summary>
     public bool IsExtended => Ahead is not null || ResumeVersion != 0 || RepeatsTo != 0;
 
     public static ScheduleCursor ReadFrom(BinaryReader reader, bool isExtended)

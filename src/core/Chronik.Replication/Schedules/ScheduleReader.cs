@@ -20,7 +20,6 @@ internal sealed class ScheduleReader
     private readonly ScheduleMemory.Holder _holder;
     private readonly KeyHash _hash;
     private KafkaOffset _readTo; // The records before it are in Waiting, delivered or cancelled.
-    private bool _isExtended; // The cursor may have the parts of level 6.
     private long _countedBytes;
     private long _halvedAt;
     private bool _hasRecounted; // A recount may run out of memory again, so only the first one comes early.
@@ -33,7 +32,7 @@ internal sealed class ScheduleReader
         _scanner = new LogScanner(group, machine, Read);
         _holder = new(group.Name.Topic, () => group.Effects.Schedule(ReplicaTask.DeliverRecords));
         Tail = new UnstableTail(group, machine, later => ApplyRemovals(later));
-        Ready = new ReadyRecords(group, machine, Waiting, marksSpent: false);
+        Ready = new ReadyRecords(group, machine, Waiting);
     }
 
     public WaitingRecords Waiting { get; private set; } = new();
@@ -62,8 +61,6 @@ internal sealed class ScheduleReader
 
     private ScheduleConfig Config => _group.Config.Schedule!;
 
-    private bool MayExtendCursor => _group.Node.Level() >= FeatureLevel.ExtendedSchedules;
-
     private bool HasReadStable => _readTo >= _scanner.End;
 
     private bool HasLostCursor => _machine.Deliveries.Cursor is null && _group.Name.Partition < _group.Config.RestoredPartitions;
@@ -85,7 +82,6 @@ internal sealed class ScheduleReader
         if (AwaitsResume) return false;
         if (Cursor is null) Begin();
         if (Cursor!.MustResume(Config)) ReadAgain(Cursor.Resume(Config, _machine.Log.NextOffset.Value));
-        if (MayExtendCursor && !_isExtended) ReadAgain(Cursor);
         if (Oldest < _machine.Log.LogStartOffset.Value) ReadAgain(Cursor); // An operator has deleted waiting records.
         if (HasReachedHorizon) ReadAgain(Cursor, Waiting.FromHorizon(_readTo.Value));
         else if (ShouldRecount) Recount();
@@ -111,9 +107,7 @@ internal sealed class ScheduleReader
     {
         foreach (WaitingRecord record in records) Waiting.Remove(record.Offset);
         InFlight = new InFlightRecords(delivery, _hash, _readTo.Value);
-        WaitingRecord last = IsBehind(records[^1]) ? Cursor!.Last : records[^1];
-        Cursor = Cursor!.Advance(Oldest, Waiting.FindBehind() ?? _readTo.Value, last);
-        return _isExtended ? Cursor : Cursor with { ResumeVersion = 0, RepeatsTo = 0 };
+        return Cursor = Cursor!.Advance(Oldest, _readTo.Value, records[^1]);
     }
 
     public void End()
@@ -129,7 +123,6 @@ internal sealed class ScheduleReader
         ScheduleCursor allDueSoFar = new(0, _scanner.End.Value, new WaitingRecord(_group.Node.ExpiryMs, -1), 0);
         ScheduleCursor cursor = HasLostCursor ? allDueSoFar : _machine.Deliveries.Cursor ?? ScheduleCursor.Start;
         if (_machine.Deliveries.Open.TryGetValue(DeliveryChange.Schedule, out Delivery? open)) InFlight = new(open, _hash, cursor.Mark);
-        _isExtended = cursor.IsExtended; // This node may hear of the level late.
         ReadAgain(cursor);
     }
 
@@ -138,10 +131,8 @@ internal sealed class ScheduleReader
         Cursor = cursor;
         Waiting = into ?? new();
         _readTo = new KafkaOffset(Math.Max(cursor.Oldest, _machine.Log.LogStartOffset.Value));
-        // An extended cursor changes the order of delivery. So do not switch when continuing from a horizon, which assumes the old order.
-        _isExtended |= MayExtendCursor && into is null;
         Ready.End();
-        Ready = new ReadyRecords(_group, _machine, Waiting, marksSpent: _isExtended);
+        Ready = new ReadyRecords(_group, _machine, Waiting);
         Tail.End();
         Tail = new UnstableTail(_group, _machine, later => ApplyRemovals(later));
     }
@@ -151,9 +142,6 @@ internal sealed class ScheduleReader
         _hasRecounted = true;
         ReadAgain(Cursor!);
     }
-
-    /// <summary>Below level 6: true if the cursor has passed the due time of this undelivered record. Such records go first.</summary>
-    private bool IsBehind(WaitingRecord record) => !_isExtended && Cursor!.HasPassed(record);
 
     private void FitMemory()
     {
@@ -203,7 +191,7 @@ internal sealed class ScheduleReader
         if (record.IsCancellation && Waiting.Count == waitingBefore) Waiting.AssumeOneCancelled();
         bool isDelivered = _group.Has(ReplicaFault.SkipBehind) ? Cursor!.HasPassed(record.Place) : Cursor!.IsDelivered(record.Place);
         if (record.IsCancellation || isDelivered || Tail.Removes(record.Id, record.Place.Offset)) return false;
-        Waiting.Add(record, IsBehind(record.Place));
+        Waiting.Add(record);
         return true;
     }
 

@@ -35,7 +35,6 @@ internal static class ScheduleRules
         long latestMs = group.Node.NowMs + schedule.MaxDelayMs;
         int addedBytes = DeliveryBatch.Overhead + SourceBytes + group.Name.Topic.Length;
         DeliverySizeLimit limit = new(schedule.Target, target?.MaxMessageBytes, group.Node.Limits.DeliveryBytes);
-        int level = group.Node.Level();
         bool isClockDisputed = group.Node.IsClockDisputed();
         long expandedBytesLeft = ExpandedMax(group.Config);
         int recordIndex = -1;
@@ -48,9 +47,6 @@ internal static class ScheduleRules
                 return new(KafkaError.MessageTooLarge, $"expands beyond {Expansion} x max.message.bytes ({group.Config.MaxMessageBytes})");
             ScheduleHeaders headers = ScheduleHeaders.Read(record);
             if ((headers.Flaw ?? headers.FindMisspelling(record)) is { } flaw) return BatchRefusal.ForRecord(recordIndex, flaw);
-            if (level < FeatureLevel.ExtendedSchedules && headers.NewerPart is { } part)
-                return BatchRefusal.ForRecord(
-                    recordIndex, $"{part} needs {FeatureLevel.HowToReach(FeatureLevel.ExtendedSchedules, level)}");
             if (isClockDisputed && headers.NamedOffset is null) return WithoutTime;
             if (headers.IsCancellation) continue;
             if (record.IsValueSkipped) return BatchRefusal.ForRecord(recordIndex, record.WhySkipped);

@@ -3,10 +3,6 @@ namespace Chronik.Replication;
 /// <summary>The records that wait in a schedule, in the order of their delivery. It holds times, offsets and ids, but no content.</summary>
 /// <remarks>
 /// <para>
-/// Below level 6, a record is behind if the cursor had passed its time when it appeared, as at the end of a long transaction. Such records
-/// go first, by offset, because only the cursor's mark can tell them from delivered ones.
-/// </para>
-/// <para>
 /// When memory is short, the records from a horizon on are only counted. They stay in the log, and the schedule reads it again when it has
 /// delivered all before the horizon.
 /// </para>
@@ -20,13 +16,11 @@ internal sealed class WaitingRecords
     /// <summary>With the unused places of the collections, on average.</summary>
     public const int RecordBytes = 96;
 
-    private const long BehindMs = -1; // Sorts the records that are behind before all others.
     private const int Slack = 256; // Unused places that are not worth a clean-up.
 
     private readonly Dictionary<long, KeyId> _idByOffset = []; // All records; default for those without an id.
     private readonly List<NamedRecord> _found = [];
-    private Queue<WaitingRecord> _behind = new(); // Removed records stay in both queues until they reach the front, or until Shrink.
-    private PriorityQueue<ValueTuple, WaitingRecord> _byDueTime = new();
+    private PriorityQueue<ValueTuple, WaitingRecord> _byDueTime = new(); // A removed record stays until it is first, or until Shrink.
     private long _oldest;
     private long? _oldestLeftOut;
     private (WaitingRecord Horizon, long ReadTo) _finished; // A record before this place and this offset no longer waits.
@@ -44,12 +38,11 @@ internal sealed class WaitingRecords
     public long Bytes => ((long)RecordBytes * Count) + Ids.Bytes;
 
     /// <summary>Records must be added in the order of their offsets.</summary>
-    public void Add(in Instruction added, bool isBehind)
+    public void Add(in Instruction added)
     {
         WaitingRecord record = added.Place;
-        WaitingRecord place = isBehind ? PlaceBehind(record) : record;
-        if (record.Offset < _finished.ReadTo && place.CompareTo(_finished.Horizon) < 0) return;
-        if (Horizon is { } horizon && horizon.CompareTo(place) <= 0)
+        if (record.Offset < _finished.ReadTo && record.CompareTo(_finished.Horizon) < 0) return;
+        if (Horizon is { } horizon && horizon.CompareTo(record) <= 0)
         {
             CountLeftOut(record.Offset);
             return;
@@ -57,8 +50,7 @@ internal sealed class WaitingRecords
 
         _idByOffset.Add(record.Offset, added.Id);
         Ids.Add(added.Id, added.Named);
-        if (isBehind) _behind.Enqueue(record);
-        else _byDueTime.Enqueue(default, record);
+        _byDueTime.Enqueue(default, record);
     }
 
     public bool Contains(long offset) => _idByOffset.ContainsKey(offset);
@@ -81,8 +73,8 @@ internal sealed class WaitingRecords
     public void Remove(long offset)
     {
         if (_idByOffset.Remove(offset, out KeyId id) && id != default) Ids.Remove(id, offset);
-        // Clean up once half of the queues, or two thirds of the dictionary, are unused.
-        if (_behind.Count + _byDueTime.Count > (2 * Count) + Slack || _idByOffset.Capacity > (3L * Count) + Slack) Shrink();
+        // Clean up once half of the queue, or two thirds of the dictionary, are unused.
+        if (_byDueTime.Count > (2 * Count) + Slack || _idByOffset.Capacity > (3L * Count) + Slack) Shrink();
     }
 
     /// <summary>A cancellation has found no record in memory, so it probably means one that is left out.</summary>
@@ -95,7 +87,6 @@ internal sealed class WaitingRecords
     public void Halve()
     {
         List<WaitingRecord> places = new(Count);
-        places.AddRange(_behind.Select(PlaceBehind).Where(Waits));
         places.AddRange(_byDueTime.UnorderedItems.Select(item => item.Priority).Where(Waits));
         places.Sort();
         Horizon = places[places.Count / 2];
@@ -127,21 +118,10 @@ internal sealed class WaitingRecords
         return Math.Min(_oldest, _oldestLeftOut ?? long.MaxValue);
     }
 
-    /// <summary>The offset of the first record that is behind; null if none is.</summary>
-    public long? FindBehind()
-    {
-        while (_behind.TryPeek(out WaitingRecord first) && !Waits(first)) _behind.Dequeue();
-        if (_behind.TryPeek(out WaitingRecord found)) return found.Offset;
-        return Horizon is { DueMs: BehindMs } horizon ? horizon.Offset : null;
-    }
-
     /// <summary>The next records, up to the first one that is due after a time. They stay here.</summary>
     public List<WaitingRecord> Next(int count, long untilMs = long.MaxValue)
     {
-        List<WaitingRecord> next = FindBehind() is null ? [] : [.. _behind.Where(Waits).Take(count)];
-        int firstNotDue = next.FindIndex(record => record.DueMs > untilMs);
-        if (firstNotDue >= 0) return next[..firstNotDue];
-        int behind = next.Count;
+        List<WaitingRecord> next = [];
         while (next.Count < count && _byDueTime.TryPeek(out _, out WaitingRecord record) && record.DueMs <= untilMs)
         {
             _byDueTime.Dequeue();
@@ -149,11 +129,9 @@ internal sealed class WaitingRecords
         }
 
         // A priority queue shows its order only by dequeuing, so the records are put back.
-        for (int i = behind; i < next.Count; i++) _byDueTime.Enqueue(default, next[i]);
+        foreach (WaitingRecord record in next) _byDueTime.Enqueue(default, record);
         return next;
     }
-
-    private static WaitingRecord PlaceBehind(WaitingRecord record) => record with { DueMs = BehindMs };
 
     private void CountLeftOut(long offset)
     {
@@ -165,7 +143,6 @@ internal sealed class WaitingRecords
 
     private void Shrink()
     {
-        _behind = new(_behind.Where(Waits));
         _byDueTime = new(_byDueTime.UnorderedItems.Where(item => Waits(item.Priority)));
         _idByOffset.TrimExcess();
         Ids.Shrink();

@@ -26,9 +26,9 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
     public static DeadLetterConfig? ConfigOf(GroupContext group, string groupId) =>
         group.Node.Targets.LettersOf(groupId) is { } config && config.Topic != group.Name.Topic ? config : null;
 
-    /// <summary>True if dead records must be kept. Outdated metadata may lack the group's setting, if the level allows one.</summary>
+    /// <summary>True if dead records must be kept. Outdated metadata may lack the group's setting.</summary>
     public static bool MayBeWanted(GroupContext group, string groupId) =>
-        (group.Config.MayBeOutdated && group.Node.Level() >= FeatureLevel.RecordAware) || ConfigOf(group, groupId) is not null;
+        group.Config.MayBeOutdated || ConfigOf(group, groupId) is not null;
 
     public TimeSpan? DueIn() => shares.DeadOf(groupId).Any() ? TimeSpan.Zero : null;
 

@@ -18,7 +18,7 @@ internal enum ShareChangeKind : byte
 internal sealed record ShareChange(ShareChangeKind Kind, string GroupId)
 {
     private const byte PlainFormat = 1;
-    private const byte ExtendedFormat = 2; // From level 7 on, for a change that needs it.
+    private const byte ExtendedFormat = 2; // For a change that needs it.
 
     /// <summary>The coordinator's epoch; unknown if the change comes from members.</summary>
     public LeaderEpoch Epoch { get; init; } = LeaderEpoch.Unknown;
@@ -31,14 +31,6 @@ internal sealed record ShareChange(ShareChangeKind Kind, string GroupId)
 
     /// <summary>The new total, so that applying the change twice counts nothing twice. Zero if the total stays.</summary>
     public DroppedRecords Dropped { get; init; }
-
-    public static int LevelOf(ReadOnlySpan<byte> payload) =>
-        payload is [ExtendedFormat, ..] ? FeatureLevel.ExtendedShares : FeatureLevel.Of(EntryKind.Share);
-
-    /// <summary>Leaves out what the programs of a level cannot read.</summary>
-    public ShareChange ForLevel(int level) => level >= FeatureLevel.ExtendedShares
-        ? this
-        : this with { Dropped = default, Ranges = [.. Ranges.Select(range => range with { IsLocked = false, Exception = null })] };
 
     public byte[] ToBytes()
     {

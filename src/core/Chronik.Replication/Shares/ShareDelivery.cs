@@ -293,7 +293,6 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
 
     private KafkaError Validate(CoordinatorOrder request, GroupDelivery? known)
     {
-        if (group.Node.Level() < FeatureLevel.NewGroupProtocols) return KafkaError.UnsupportedVersion;
         if (known is not null && request.Epoch.Value < known.Epoch.Value) return KafkaError.FencedStateEpoch;
         bool mayArriveLater = group.Config.ImportSource is not null; // The group waits at its start until the copy gets there.
         bool isBeyondEnd = request.Start > machine.Log.NextOffset && !mayArriveLater;

@@ -108,7 +108,7 @@ internal sealed class ShareProposals(GroupContext group, Leadership leadership, 
     }
 
     private ProposedEntry EntryOf(ShareChange change) =>
-        new(EntryKind.Share, group.Core.NextOffset, group.Node.Buffers.Copy(change.ForLevel(group.Node.Level()).ToBytes()));
+        new(EntryKind.Share, group.Core.NextOffset, group.Node.Buffers.Copy(change.ToBytes()));
 
     private void StartLockDelay()
     {

@@ -48,7 +48,7 @@ public readonly record struct ShareRange(KafkaOffset First, KafkaOffset Next, sh
     /// <summary>True if a member holds the records, and will go on with the next leader.</summary>
     internal bool IsLocked { get; init; }
 
-    /// <summary>True if the range needs <see cref="FeatureLevel.ExtendedShares"/>.</summary>
+    /// <summary>True if the range needs the extended format.</summary>
     internal bool IsExtended => IsLocked || Exception is not null;
 }
 

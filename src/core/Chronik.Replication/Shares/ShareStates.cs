@@ -35,7 +35,7 @@ public sealed class ShareStates
     /// <summary>An estimate, for the node's memory account.</summary>
     internal long Bytes { get; }
 
-    /// <summary>True if the state needs <see cref="FeatureLevel.ExtendedShares"/>.</summary>
+    /// <summary>True if the state needs the extended format.</summary>
     internal bool IsExtended => Groups.Values.Any(state => state.Dropped.Count > 0 || state.Ranges.Any(range => range.IsExtended));
 
     public ShareState? Find(string groupId) => Groups.GetValueOrDefault(groupId);

@@ -79,7 +79,6 @@ internal sealed class ObjectStoreCatchUp(
         {
             Group = source.Group,
             Part = SnapshotPart.Batches,
-            Level = source.Level,
             From = source.From,
             Transfer = source.Transfer,
             Offset = from,

@@ -7,7 +7,6 @@ namespace Chronik.Replication;
 internal sealed class OutgoingSnapshots(GroupContext group, StateMachine machine, IStepper raft)
 {
     private readonly Dictionary<NodeId, (long Transfer, ISnapshotTransfer Sender)> _sending = [];
-    private readonly List<NodeId> _unsent = []; // Members that cannot get a snapshot at the moment.
     private long _transfers;
 
     /// <summary>
@@ -26,16 +25,7 @@ internal sealed class OutgoingSnapshots(GroupContext group, StateMachine machine
         foreach (NodeId peer in peers)
         {
             if (_sending.ContainsKey(peer)) continue;
-            int level = group.Node.Nodes.LevelWith(peer);
-            if (machine.IsAhead && level < FeatureLevel.ResumableSnapshots)
-            {
-                // The log's end does not match the applied entries, and a member of level 1 cannot be told so. The core asks again a while
-                // later.
-                CannotSend(peer);
-                continue;
-            }
-
-            SnapshotRequest request = new(group.Name, peer, group.Id, ++_transfers, machine.Log, Point(), level)
+            SnapshotRequest request = new(group.Name, peer, group.Id, ++_transfers, machine.Log, Point())
             {
                 HasVote = group.Core.Membership.IsVoter(peer),
                 Remote = MayDifferFromStore ? RemoteLog.Empty : machine.Remote,
@@ -55,16 +45,7 @@ internal sealed class OutgoingSnapshots(GroupContext group, StateMachine machine
     public void ProvideEnd(SnapshotEndRequested wanted)
     {
         if (!IsInProgress(wanted.To, wanted.Transfer)) return;
-        ISnapshotTransfer sender = _sending[wanted.To].Sender;
-        if (!machine.IsAhead || group.Node.Nodes.LevelWith(wanted.To) >= FeatureLevel.ResumableSnapshots)
-        {
-            sender.Tell(new SnapshotEnd(Point(), machine.SerializeState(group.Core)));
-            return;
-        }
-
-        sender.Stop();
-        Remove(wanted.To);
-        CannotSend(wanted.To);
+        _sending[wanted.To].Sender.Tell(new SnapshotEnd(Point(), machine.SerializeState(group.Core)));
     }
 
     public void End(SnapshotSent sent)
@@ -72,17 +53,6 @@ internal sealed class OutgoingSnapshots(GroupContext group, StateMachine machine
         if (!IsInProgress(sent.To, sent.Transfer)) return;
         Remove(sent.To);
         raft.Step(RaftInput.SnapshotSent(sent.To, sent.Ok));
-    }
-
-    /// <summary>Tells the core which snapshots could not be sent. It asks for them again a while later.</summary>
-    public void RefuseUnsent()
-    {
-        NodeId[] unsent = [.. _unsent];
-        _unsent.Clear();
-        foreach (NodeId to in unsent)
-        {
-            if (!_sending.ContainsKey(to)) raft.Step(RaftInput.SnapshotSent(to, ok: false));
-        }
     }
 
     public void Stop()
@@ -108,11 +78,5 @@ internal sealed class OutgoingSnapshots(GroupContext group, StateMachine machine
         {
             LogEnd = machine.Log.NextOffset,
         };
-    }
-
-    private void CannotSend(NodeId to)
-    {
-        _unsent.Add(to);
-        group.Effects.Schedule(ReplicaTask.RefuseSnapshots);
     }
 }

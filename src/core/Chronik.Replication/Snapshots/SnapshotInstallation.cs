@@ -35,7 +35,6 @@ internal sealed class SnapshotInstallation(
             {
                 Group = group.Id,
                 Part = SnapshotPart.Done,
-                Level = offer.Level,
                 Transfer = offer.Transfer,
                 Offset = machine.Log.NextOffset,
             });
@@ -49,7 +48,7 @@ internal sealed class SnapshotInstallation(
             $"{group.Name}: node {offer.From} offers a snapshot up to offset {offer.Point.LogEnd}; "
             + $"this replica has everything up to {machine.Log.NextOffset}");
         _receiving?.Receiver.Stop(); // Another leader continues where this one stopped.
-        SnapshotSource source = new(group.Name, group.Id, offer.From, offer.Transfer, offer.Level, machine.Log.NextOffset)
+        SnapshotSource source = new(group.Name, group.Id, offer.From, offer.Transfer, machine.Log.NextOffset)
         {
             TombstonesTo = machine.Log.IsEmpty ? null : machine.Log.Cleaning.TombstonesTo,
         };
@@ -184,13 +183,7 @@ internal sealed class SnapshotInstallation(
         }
 
         if (members is null) return "its state names no members";
-        int level = ReplicaState.LevelOfParts(end.State);
-        if (level > group.Node.Level()) return $"its state needs feature level {level}, of which this node has not heard yet";
         PartitionLog log = machine.Log;
-        // True if the sender's log or this one has batches after the snapshot's last entry.
-        bool hasBatchesAhead = point.NextOffset != point.LogEnd || log.NextOffset > point.LogEnd;
-        if (hasBatchesAhead && group.Node.Level() < FeatureLevel.ResumableSnapshots)
-            return $"it ends at offset {point.NextOffset} and this replica's log at {log.NextOffset}, which needs feature level 2";
         new ReplacedRecords(group, machine).BeforeSnapshot(point, epochs);
         if (log.NextOffset < point.LogEnd)
         {

@@ -10,16 +10,16 @@ namespace Chronik.Replication;
 /// <param name="Ranges">The ranges at this moment. Batches that are committed later are sent, too.</param>
 internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IReadOnlyList<LogRange> Ranges)
 {
+    // The last release sends the shortest version that holds the manifest.
     private const byte Version = 1;
-    private const byte VersionWithTombstones = 2; // Only written if tombstones may be missing.
-    private const byte VersionWithStored = 3; // Only written if objects are listed.
-    private const byte VersionWithTransactions = 4; // Only written if the objects' names show transactions, so from level 7 on.
-    private const byte VersionPacked = 5; // Only written if objects are joined, so from level 8 on.
+    private const byte VersionWithStored = 3;
+    private const byte VersionWithTransactions = 4;
+    private const byte VersionPacked = 5;
 
     /// <summary>Below it, tombstones may be missing in the sender's log.</summary>
     public KafkaOffset TombstonesTo { get; init; } = KafkaOffset.Zero;
 
-    /// <summary>True if the receiver is a voter. Only sent with <see cref="TombstonesTo"/>.</summary>
+    /// <summary>True if the receiver is a voter.</summary>
     public bool HasVote { get; init; } = true;
 
     /// <summary>The objects in the store that hold the first part of the ranges, without a gap.</summary>
@@ -31,15 +31,7 @@ internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IRea
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
-        bool lacksTombstones = TombstonesTo > KafkaOffset.Zero;
-        bool isStored = Stored.Count > 0;
-        bool hasTransactions = Stored.Any(range => range.HasTransactions);
-        bool isPacked = Stored.Any(range => range.IsJoined);
-        if (isPacked) writer.Write(VersionPacked);
-        else if (hasTransactions) writer.Write(VersionWithTransactions);
-        else if (isStored) writer.Write(VersionWithStored);
-        else if (lacksTombstones) writer.Write(VersionWithTombstones);
-        else writer.Write(Version);
+        writer.Write(VersionPacked);
         writer.Write(ClusterId);
         writer.Write(From.Value);
         writer.Write(Ranges.Count);
@@ -49,15 +41,9 @@ internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IRea
             writer.Write(range.Bytes);
         }
 
-        if (lacksTombstones || isStored)
-        {
-            writer.Write(TombstonesTo.Value);
-            writer.Write(HasVote);
-        }
-
-        if (isPacked) RemoteLog.WritePacked(writer, Stored);
-        else if (isStored) RemoteLog.Write(writer, Stored, withTransactions: hasTransactions);
-
+        writer.Write(TombstonesTo.Value);
+        writer.Write(HasVote);
+        RemoteLog.WritePacked(writer, Stored);
         writer.Flush();
         return bytes.ToArray();
     }

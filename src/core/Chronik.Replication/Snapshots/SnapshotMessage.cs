@@ -5,15 +5,15 @@ namespace Chronik.Replication;
 internal enum SnapshotPart : byte
 {
     Offer = 1, // Sender: offers a snapshot.
-    Ask = 2, // Receiver: asks for everything from Offset on; at level 1, for one chunk.
+    Ask = 2, // Receiver: asks for everything from Offset on.
     Batches = 3, // Sender: batches from that offset on, as many as fit.
     State = 4, // Sender: the rest of the replica's state. Ends the stream.
     Done = 5,
     Refused = 6,
-    Manifest = 7, // Sender: announces the batches that follow, from the requested offset on. Level 2.
-    Received = 8, // Receiver: everything before Offset is appended. Level 2.
-    CleanedOffsetRequest = 9, // Leader: tombstones below Offset may go. Unless Transfer is 0: how far is your log compacted? Level 3.
-    CleanedOffsetReply = 10, // Member: its log is compacted up to Offset. Level 3.
+    Manifest = 7, // Sender: announces the batches that follow, from the requested offset on.
+    Received = 8, // Receiver: everything before Offset is appended.
+    CleanedOffsetRequest = 9, // Leader: tombstones below Offset may go. Unless Transfer is 0: how far is your log compacted?
+    CleanedOffsetReply = 10, // Member: its log is compacted up to Offset.
 }
 
 /// <param name="Index">The last entry that the snapshot covers.</param>
@@ -25,7 +25,7 @@ internal readonly record struct SnapshotPoint(LogIndex Index, Term Term, KafkaOf
 {
     /// <summary>
     /// Where the snapshot's batches end; its state describes them all. This is after <see cref="NextOffset"/> if the sender has committed
-    /// batches whose entries it has not applied yet. Messages of level 1 cannot express that.
+    /// batches whose entries it has not applied yet.
     /// </summary>
     public KafkaOffset LogEnd { get; init; } = NextOffset;
 }
@@ -40,9 +40,6 @@ internal sealed record SnapshotMessage : ISnapshotInput
 
     public required SnapshotPart Part { get; init; }
 
-    /// <summary>The feature level of its format.</summary>
-    public int Level { get; init; } = FeatureLevel.Oldest;
-
     public NodeId From { get; init; } = NodeId.None;
 
     public required long Transfer { get; init; }
@@ -54,11 +51,11 @@ internal sealed record SnapshotMessage : ISnapshotInput
 
     /// <summary>
     /// A CRC-32C. For batches: of all batches since the manifest, uncompressed, including these. For the state: of all those batches and
-    /// the state. For a manifest: of the manifest alone. Level 2.
+    /// the state. For a manifest: of the manifest alone.
     /// </summary>
     public uint Checksum { get; init; }
 
-    /// <summary>The size of the decompressed payload (zstd); 0 if it is not compressed. Level 2.</summary>
+    /// <summary>The size of the decompressed payload (zstd); 0 if it is not compressed.</summary>
     public int RawBytes { get; init; }
 
     /// <summary>Batches, the state or a manifest. The receiver of the message owns one reference.</summary>

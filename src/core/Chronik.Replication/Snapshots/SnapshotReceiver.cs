@@ -52,8 +52,6 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         _tombstonesTo = source.TombstonesTo;
     }
 
-    private bool UsesOldProtocol => _source.Level < FeatureLevel.ResumableSnapshots;
-
     public override void Start()
     {
         _progress = _node.Snapshots.RegisterIncoming(_source.Name, _source.From);
@@ -86,7 +84,6 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
                 _node.Storage.AwaitDisk(); // Writes for other partitions must not queue behind the snapshot's writes.
                 ResetTimeout(); // The sender's messages may still wait to be read.
                 if (_storeCatchUp is not null) ContinueFromStore();
-                else if (UsesOldProtocol) Ask();
                 else Acknowledge();
                 break;
             case StoredBatches stored when _storeCatchUp?.OnObjectRead(stored) == true:
@@ -138,7 +135,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         switch (message.Part)
         {
             case SnapshotPart.Offer when _isInstalling:
-                if (!UsesOldProtocol) Reply(SnapshotPart.Received, _end); // Keeps the sender waiting during the installation.
+                Reply(SnapshotPart.Received, _end); // Keeps the sender waiting during the installation.
                 break;
             case SnapshotPart.Offer when _isThrottled || _storeCatchUp is not null:
                 Reply(SnapshotPart.Received, _acknowledged);
@@ -221,7 +218,6 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     /// </summary>
     private bool FollowsOrAskAgain(SnapshotMessage message)
     {
-        if (UsesOldProtocol) return true;
         if (_streamAt == KafkaOffset.Unknown || message.Offset < _streamAt) return false;
         if (message.Offset == _streamAt || message.Offset <= message.Point.LogStartOffset) return true;
         Ask();
@@ -233,9 +229,9 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         BufferSlice raw = SnapshotChunk.Unpack(message.Payload, message.RawBytes, _node.Buffers);
         try
         {
-            if (!UsesOldProtocol) AdvanceAndVerifyChecksum(message, raw);
+            AdvanceAndVerifyChecksum(message, raw);
             KafkaOffset end = SnapshotChunk.EndOf(raw.Span, message.Offset);
-            if (!UsesOldProtocol) _streamAt = end;
+            _streamAt = end;
             if (end > _end) _end = end;
             _progress!.Advance(raw.Length);
             _effects.Throttle?.Charge(message.Payload.Length);
@@ -251,7 +247,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
 
     private void TakeState(SnapshotMessage message)
     {
-        if (!UsesOldProtocol) AdvanceAndVerifyChecksum(message, message.Payload);
+        AdvanceAndVerifyChecksum(message, message.Payload);
         _isInstalling = true;
         SnapshotEnd end = new(message.Point, message.Payload.Span.ToArray());
         _effects.Tell(new SnapshotEnding(_source.From, _source.Transfer, end));
@@ -312,14 +308,13 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     {
         Group = _source.Group,
         Part = part,
-        Level = _source.Level,
         Transfer = _source.Transfer,
         Offset = offset,
     });
 }
 
 /// <summary>Where a snapshot comes from, and where the replica's log ends.</summary>
-internal sealed record SnapshotSource(TopicPartition Name, PartitionId Group, NodeId From, long Transfer, int Level, KafkaOffset End)
+internal sealed record SnapshotSource(TopicPartition Name, PartitionId Group, NodeId From, long Transfer, KafkaOffset End)
 {
     /// <summary>Below it, tombstones may be missing in the replica's log; null if it is empty.</summary>
     public KafkaOffset? TombstonesTo { get; init; }

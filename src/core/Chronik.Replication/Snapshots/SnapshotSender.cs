@@ -16,7 +16,7 @@ namespace Chronik.Replication;
 /// too, so that the member is close behind at the end. Only then does the sender ask for the rest of the state. The receiver does not get
 /// records that retention deletes meanwhile. A chunk is one message with batches. Several chunks are in flight at once, to fill the link.
 /// The window limits their bytes: it is this transfer's share of the node's limit for the member, plus an estimate of the bytes that the
-/// link itself holds. One chunk is always allowed. In the old protocol (level 1), the member asks for one chunk at a time.
+/// link itself holds. One chunk is always allowed.
 /// </remarks>
 internal sealed class SnapshotSender : SnapshotEndpoint
 {
@@ -57,14 +57,11 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         _estimator = new InFlightEstimator(node.Time);
     }
 
-    private bool UsesOldProtocol => _request.Level < FeatureLevel.ResumableSnapshots;
-
     private bool HasRoomInWindow
     {
         get
         {
             if (_inFlight.Count == 0) return true;
-            if (UsesOldProtocol) return false;
             long window = _node.Snapshots.WindowShareOf(_request.To) + _estimator.Bytes;
             return _bytesInFlight + _node.SnapshotChunkBytes <= window;
         }
@@ -175,7 +172,6 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     /// <summary>The member's log ends here. Everything sent after this offset is lost or out of date.</summary>
     private void ResumeAt(KafkaOffset offset)
     {
-        bool isFirstAsk = _sentTo == KafkaOffset.Unknown;
         _sentTo = offset;
         _inFlight.Clear();
         _bytesInFlight = 0;
@@ -183,9 +179,8 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         _unsentChunk = null;
         _checksum = 0;
         _isEndSent = false;
-        _manifestIsDue = !UsesOldProtocol;
-        if (isFirstAsk && UsesOldProtocol) _progress!.SetRemaining(_request.Log.RangesFrom(offset).Sum(range => range.Bytes));
-        if (UsesOldProtocol || offset >= LogEnd || _end is null) return;
+        _manifestIsDue = true;
+        if (offset >= LogEnd || _end is null) return;
         _end = null; // A later state is requested once all batches are sent.
         _isEndRequested = false;
     }
@@ -204,7 +199,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
                 return;
             }
 
-            if (!UsesOldProtocol && _request.Log.Cleaning.TombstonesTo > _tombstonesTo)
+            if (_request.Log.Cleaning.TombstonesTo > _tombstonesTo)
             {
                 // A compaction pass that began before this transfer has dropped tombstones. Only the member knows whether it still has
                 // records that these tombstones deleted, so it gets a new manifest.
@@ -235,7 +230,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         {
             TombstonesTo = _tombstonesTo,
             HasVote = _request.HasVote,
-            Stored = _request.Level < FeatureLevel.RemoteStorage ? [] : [.. _request.Remote.CoveringFrom(NextToSend)],
+            Stored = [.. _request.Remote.CoveringFrom(NextToSend)],
         };
         _progress!.SetRemaining(manifest.Bytes);
         BufferSlice payload = _node.Buffers.Copy(manifest.Write());
@@ -262,8 +257,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             {
                 KafkaOffset end = SnapshotChunk.EndOf(raw.Span, first);
                 uint checksum = Crc32C.Append(_checksum, raw.Span);
-                (BufferSlice payload, int rawBytes) = UsesOldProtocol ? (raw, 0) : _compressor.Pack(raw);
-                if (UsesOldProtocol) raw.Retain(); // The message keeps the buffer that is released below.
+                (BufferSlice payload, int rawBytes) = _compressor.Pack(raw);
                 SnapshotMessage message = NewMessage(SnapshotPart.Batches, first) with
                 {
                     Payload = payload,
@@ -350,13 +344,11 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         // Retention may have moved the log start beyond the point at which the transfer began. The point then moves to the log start.
         SnapshotPoint point = _request.Point;
         KafkaOffset logStart = LogStart;
-        if (UsesOldProtocol && logStart > point.NextOffset) point = point with { NextOffset = logStart };
         if (point.LogEnd < logStart) point = point with { LogEnd = logStart };
         return new SnapshotMessage
         {
             Group = _request.Group,
             Part = part,
-            Level = _request.Level,
             Transfer = _request.Number,
             Offset = offset,
             Point = point with { LogStartOffset = logStart },
@@ -384,7 +376,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
 /// <summary>The member to fill, and the state to send.</summary>
 /// <param name="Point">The replica's position when the transfer begins.</param>
 internal sealed record SnapshotRequest(
-    TopicPartition Name, NodeId To, PartitionId Group, long Number, PartitionLog Log, SnapshotPoint Point, int Level)
+    TopicPartition Name, NodeId To, PartitionId Group, long Number, PartitionLog Log, SnapshotPoint Point)
 {
     public bool HasVote { get; init; }
 

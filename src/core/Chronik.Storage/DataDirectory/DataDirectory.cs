@@ -75,9 +75,11 @@ internal static class DataDirectory
         {
             recovery.Read(ReadCheckpoints(disk, Path.Combine(directory, CheckpointsName)));
             if (identity is null)
-                identity = WriteNew(clusterId, options.AwaitsCluster, options.NewestLevel);
-            else if (identity.DirectoryId == Guid.Empty) // Written before directories had an id, by a cluster of one node.
-                identity = WriteNew(identity.ClusterId, awaitsCluster: false, FeatureLevel.Oldest);
+            {
+                identity = IdentityFile.Make(nodeId, clusterId, options.AwaitsCluster, options.NewestLevel);
+                IdentityFile.Write(disk, directory, identity);
+            }
+
             foreach (string name in (string[])[WalName, CheckpointsName, LogsName]) disk.CreateDirectory(Path.Combine(directory, name));
             disk.SyncDirectory(directory);
             recovery.Finish();
@@ -99,13 +101,6 @@ internal static class DataDirectory
         {
             recovery.CloseFiles();
             throw;
-        }
-
-        NodeIdentity WriteNew(string? cluster, bool awaitsCluster, int level)
-        {
-            NodeIdentity made = IdentityFile.Make(nodeId, cluster, awaitsCluster, level);
-            IdentityFile.Write(disk, directory, made);
-            return made;
         }
     }
 

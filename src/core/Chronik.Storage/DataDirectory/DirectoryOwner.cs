@@ -1,3 +1,5 @@
+using Chronik.Model;
+
 namespace Chronik.Storage;
 
 /// <summary>The identity of a data directory. Changes are on disk before the node acts on them.</summary>
@@ -59,6 +61,14 @@ public sealed class DirectoryOwner
         {
             if (level > Identity.Level) Save(Identity with { Level = level });
         }
+    }
+
+    /// <summary>Raises an old directory to the oldest level that this program runs at. Returns a line for the log.</summary>
+    public string Migrate()
+    {
+        int old = Identity.Level;
+        Raise(FeatureLevel.Oldest);
+        return $"the data directory is migrated from level {old} to {FeatureLevel.Oldest}; older versions cannot open it any more";
     }
 
     /// <summary>Writes whether this node is a standby; durable on return.</summary>

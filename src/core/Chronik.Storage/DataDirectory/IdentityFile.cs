@@ -20,7 +20,7 @@ internal static class IdentityFile
     private const string PredecessorKey = "cluster.predecessor";
     private const string TakingOverKey = "cluster.taking-over";
     private const int OldestFormat = 1;
-    private const int NewestFormat = 2; // Version 2 adds cluster.level, and is written only above the oldest level.
+    private const int NewestFormat = 2; // Adds cluster.level.
 
     /// <summary>
     /// Returns null if the directory has no identity. Throws if it belongs to another node or cluster, or is newer than this program.
@@ -34,21 +34,17 @@ internal static class IdentityFile
         if (!int.TryParse(format, NumberStyles.None, CultureInfo.InvariantCulture, out int version)
             || version is < OldestFormat or > NewestFormat)
             throw new StorageException($"{path} has {FormatKey} = {format}, this program reads {OldestFormat} to {NewestFormat}");
-        // A file of format 1 has no level, which means level 1.
-        int level = ParseLevel(version < 2 ? "1" : Value(values, LevelKey, path));
         string node = Value(values, NodeKey, path);
         if (node != nodeId.Value.ToString(CultureInfo.InvariantCulture))
             throw new StorageException(
                 $"{path} has {NodeKey} = {node}, but this node's id is {nodeId}: it is another node's data directory");
-        // An old file has no directory id. Guid.Empty makes the recovery create one.
-        if (!values.TryGetValue(DirectoryKey, out string? id))
-            return new NodeIdentity(CheckCluster(Value(values, ClusterKey, path)), nodeId, Guid.Empty, []);
+        string id = Value(values, DirectoryKey, path);
         if (!Guid.TryParse(id, out Guid directoryId)) throw new StorageException($"{path} has {DirectoryKey} = {id}, which is not an id");
         // A node without a cluster has an empty cluster id. Its promises are the clusters that it has agreed to create.
         return values.TryGetValue(ClusterKey, out string? storedCluster)
             ? new NodeIdentity(CheckCluster(storedCluster), nodeId, directoryId, Voters(Value(values, VotersKey, path), VotersKey, path))
             {
-                Level = level,
+                Level = version == OldestFormat ? FeatureLevel.None : ParseLevel(Value(values, LevelKey, path)),
                 IsStandby = values.ContainsKey(StandbyKey),
                 Predecessor = values.GetValueOrDefault(PredecessorKey),
                 IsTakingOver = values.ContainsKey(TakingOverKey),
@@ -60,17 +56,17 @@ internal static class IdentityFile
 
         int ParseLevel(string text) =>
             int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int level)
-            && level >= FeatureLevel.Oldest && level <= newestLevel
+            && level >= FeatureLevel.None && level <= newestLevel
                 ? level
                 : throw new StorageException(
-                    $"{path} has {LevelKey} = {text}, this program speaks {FeatureLevel.Name} {FeatureLevel.Oldest} to {newestLevel}");
+                    $"{path} has {LevelKey} = {text}, this program speaks {FeatureLevel.Name} up to {newestLevel}");
 
         string CheckCluster(string cluster) => clusterId is null || clusterId == cluster
             ? cluster
             : throw new StorageException($"{path} has {ClusterKey} = {cluster}, but this node's cluster is {clusterId}");
     }
 
-    /// <summary>The identity of a new directory, or of one that was written before directories had an id.</summary>
+    /// <summary>The identity of a new directory.</summary>
     public static NodeIdentity Make(NodeId nodeId, string? clusterId, bool awaitsCluster, int level)
     {
         Guid directoryId = Guid.NewGuid();
@@ -85,13 +81,13 @@ internal static class IdentityFile
     /// <summary>Replaces the file atomically.</summary>
     public static void Write(IDisk disk, string directory, NodeIdentity identity)
     {
-        int format = identity.Level > FeatureLevel.Oldest ? NewestFormat : OldestFormat;
+        int format = identity.IsFormed ? NewestFormat : OldestFormat;
         StringBuilder text = new();
         text.Append($"{FormatKey}={format}\n{NodeKey}={identity.NodeId}\n{DirectoryKey}={identity.DirectoryId}\n");
         if (identity.IsFormed)
         {
             text.Append($"{ClusterKey}={identity.ClusterId}\n{VotersKey}={Text(identity.MetadataVoters)}\n");
-            if (format > OldestFormat) text.Append($"{LevelKey}={identity.Level}\n");
+            text.Append($"{LevelKey}={identity.Level}\n");
             if (identity.IsStandby) text.Append($"{StandbyKey}=true\n");
             if (identity.Predecessor is not null) text.Append($"{PredecessorKey}={identity.Predecessor}\n");
             if (identity.IsTakingOver) text.Append($"{TakingOverKey}=true\n");

@@ -17,7 +17,7 @@ internal sealed class BackupContext
         Status = status;
         Logger = logger;
         Store = new MeteredStore(options.Store, status);
-        Ownership = new StoreOwnership(Store, () => Node.Storage.Identity.ClusterId, () => Node.Level);
+        Ownership = new StoreOwnership(Store, () => Node.Storage.Identity.ClusterId);
         CheckedSince = Node.Time.GetTimestamp();
     }
 

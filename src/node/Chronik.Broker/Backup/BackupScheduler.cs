@@ -66,11 +66,7 @@ internal sealed class BackupScheduler
             new(_controller.NextWrite), new(_described.NextRead), new(_positions.NextListing), new(_controller.NextCleaning),
             new(_positions.NextCleaning), new(_warnings.NextProbe),
         ];
-        _barrierLanes =
-        [
-            new(_gate.NextPoll), new(_positions.NextPoll), new(() => _controller.Points?.NextPoll()),
-            new(() => _controller.Points?.NextPoint()),
-        ];
+        _barrierLanes = [new(_positions.NextPoll), new(() => _controller.Points?.NextPoll()), new(() => _controller.Points?.NextPoint())];
         context.Backups.WorkBecameDue += () =>
         {
             _isScanWanted = true;
@@ -82,7 +78,7 @@ internal sealed class BackupScheduler
     public TimeSpan Run()
     {
         TimeSpan interval = _context.Options.CheckInterval;
-        if (_node.Level < FeatureLevel.RemoteStorage || !_node.Storage.Identity.IsFormed) return interval;
+        if (_node.Storage.Identity is { IsFormed: false } or { NeedsMigration: true }) return interval;
         bool hasNodeJobAdvanced = _jobs.CollectResults();
         bool isScanDue = _scannedAt is not { } at || _node.Time.GetElapsedTime(at) >= interval;
         if (hasNodeJobAdvanced || isScanDue || _isScanWanted) Scan();

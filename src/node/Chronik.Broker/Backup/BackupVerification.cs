@@ -38,7 +38,7 @@ internal sealed class BackupVerification(
     public VerifyAnswer Run(bool readsRecords)
     {
         Attempt(() => CheckStore(readsRecords));
-        if (_node.Level >= FeatureLevel.DamageNotes) Attempt(() => _damaged.ForEach(key => DamageNote.Write(_store, key, cancellation)));
+        Attempt(() => _damaged.ForEach(key => DamageNote.Write(_store, key, cancellation)));
 
         // This request asks about no topic. It tells the leaders of damaged objects, and after a fault makes them check their copies.
         replicas.DescribeCopies(new DescribeCopies([]) { Checks = _faults.Count > 0, Damaged = _damaged }, cancellation);

@@ -48,11 +48,6 @@ internal sealed class NodeBackup
         };
     }
 
-    public static void RequireLevel(MetadataImage image, string purpose, int level = FeatureLevel.Recoverable)
-    {
-        if (image.Level < level) throw new ObjectStoreException($"{purpose} needs {FeatureLevel.HowToReach(level, image.Level)}");
-    }
-
     /// <summary>
     /// Throws unless the cluster is the store's current owner. The clusters that have owned a store are numbered; returns this cluster's
     /// number. Writes nothing to the store.
@@ -71,7 +66,7 @@ internal sealed class NodeBackup
     /// <summary>Starts to verify the backup. Returns the result, and a function for the progress until then.</summary>
     public (Task<VerifyAnswer> Result, Func<VerifyAnswer> Progress) Verify(bool readsRecords, CancellationToken cancellation)
     {
-        BackupVerification verification = new(Backups, Replicas, RequireStore("To verify the backup"), cancellation);
+        BackupVerification verification = new(Backups, Replicas, RequireStore(), cancellation);
         Task<VerifyAnswer> result = OnOwnThread(() => verification.Run(readsRecords));
         return (result, () => verification.Progress with { Problem = _node.ObjectStore!.Status.Problem });
     }
@@ -79,7 +74,7 @@ internal sealed class NodeBackup
     /// <summary>Copies all that is acknowledged now. Returns the result, and a function for the progress until then.</summary>
     public (Task<BackupAnswer> Result, Func<BackupAnswer> Progress) BackUp(CancellationToken cancellation)
     {
-        ImmediateBackup backup = new(Backups, Replicas, RequireStore("A backup on demand", FeatureLevel.Verifiable), cancellation);
+        ImmediateBackup backup = new(Backups, Replicas, RequireStore(), cancellation);
         return (OnOwnThread(backup.Run), () => backup.Progress);
     }
 
@@ -94,7 +89,6 @@ internal sealed class NodeBackup
     public Task<string?> FlushTopicsAsync(IEnumerable<TopicReference> topics, TimeSpan timeout)
     {
         MetadataImage image = _node.Metadata.Image;
-        if (image.Level < FeatureLevel.Recoverable) return Task.FromResult<string?>(null); // This level has no 'topic restore'.
         HashSet<TopicId> ids = [.. topics.Select(IdOf)];
         return FlushAsync(new(Backups, Replicas, BarrierScope.StableRecords) { Topics = ids }, timeout, needsPoint: false);
 
@@ -171,17 +165,13 @@ internal sealed class NodeBackup
 
     private TopicRestore CreateTopicRestore(CancellationToken cancellation)
     {
-        ObjectStoreOptions options = RequireStore("To restore a topic");
+        ObjectStoreOptions options = RequireStore();
         return new(Backups, Replicas, options, RequireOwner(options.Store, _node.Metadata.Image.ClusterId, cancellation), cancellation);
     }
 
-    /// <summary>
-    /// Returns the store's options. Throws if the node has no store, or if the cluster's level is too low for the purpose.
-    /// </summary>
-    private ObjectStoreOptions RequireStore(string purpose, int level = FeatureLevel.Recoverable)
+    private ObjectStoreOptions RequireStore()
     {
         if (_node.ObjectStore is not { } store) throw new ObjectStoreException(ClusterRestore.NoStore);
-        RequireLevel(_node.Metadata.Image, purpose, level);
         return store.Options with { Store = new PatientStore(store.Store, store.Options.BusyPatience) };
     }
 }

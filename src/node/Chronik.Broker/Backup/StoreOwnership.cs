@@ -9,7 +9,7 @@ namespace Chronik.Broker.Backup;
 /// highest number is the current owner. A cluster that finds a higher number has been replaced: it stops writing and deleting.
 /// Thread-safe.
 /// </summary>
-internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId, Func<int> level)
+internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId)
 {
     private readonly Lock _lock = new();
     private volatile NumberedOwner? _latest;
@@ -71,7 +71,7 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId,
     /// </summary>
     public void CloseStore(string cause, CancellationToken cancellation)
     {
-        new StoredOwner { Format = StoredJson.FormatAt(level()), ClusterId = "", Closed = cause }
+        new StoredOwner { Format = StoredJson.FormatWithJoins, ClusterId = "", Closed = cause }
             .TryWrite(store, Number + 1, cancellation);
         Confirm(cancellation);
     }
@@ -79,8 +79,8 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId,
     private void ReadLatestOrClaimEmpty(CancellationToken cancellation)
     {
         int latest = StoreKeys.LatestOwner(store, cancellation);
-        int format = level() >= FeatureLevel.Verifiable ? StoredJson.FormatWithChecksum : StoredJson.Format;
-        if (latest == 0) new StoredOwner { Format = format, ClusterId = clusterId() }.TryWrite(store, 1, cancellation);
+        if (latest == 0)
+            new StoredOwner { Format = StoredJson.FormatWithChecksum, ClusterId = clusterId() }.TryWrite(store, 1, cancellation);
         SetLatest(TryRead(Math.Max(1, latest), cancellation), mayGoBack: true);
     }
 

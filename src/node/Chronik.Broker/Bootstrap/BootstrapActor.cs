@@ -46,7 +46,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
         _setup = setup;
         _partitions = partitions;
         _bootstrap = new NodeBootstrap(setup, this);
-        _progress = new BootstrapProgress(setup, _bootstrap.KnownNodes, _bootstrap.Founding);
+        _progress = new BootstrapProgress(setup, _bootstrap.KnownNodes, _bootstrap.Founding, _bootstrap.Migration);
         Receive<GreetAgain>(_ => GreetAll());
         Receive<SeedResolved>(_progress.OnSeedResolved);
         Receive<NodeEnded>(ended =>
@@ -64,6 +64,8 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
     public ITimerScheduler Timers { get; set; } = null!;
 
     private NodeIdentity Identity => _setup.Node.Storage.Identity;
+
+    private bool IsWaiting => !Identity.IsFormed || Identity.NeedsMigration;
 
     void IBootstrapEffects.Tell(Address address, object message) => _setup.Reach(address, "chronik/" + Name).Tell(message, Self);
 
@@ -94,7 +96,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
             facts.Id, facts.Directory,
             _setup.Reach(address, $"chronik/{PeersActor.Name}/{PeersActor.ControlName}"),
             _setup.Reach(address, $"chronik/{PeersActor.Name}/{PeersActor.BulkName}"),
-            facts.Protocol.Max, _bareFrames.SenderTo(address));
+            _bareFrames.SenderTo(address));
     }
 
     void IBootstrapEffects.Disconnect(Address address, NodeId node)
@@ -124,14 +126,14 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
     private void GreetAll()
     {
         if (_bootstrap.IsRefused) return;
-        if (Identity.IsFormed && _quietRounds < RoundsUntilSlow)
+        if (!IsWaiting && _quietRounds < RoundsUntilSlow)
         {
             _quietRounds++;
             if (_quietRounds == RoundsUntilSlow) GreetEvery(SlowFactor * _setup.GreetInterval);
         }
 
         _bootstrap.GreetAll();
-        if (Identity.IsFormed || _bootstrap.IsRefused) return;
+        if (!IsWaiting || _bootstrap.IsRefused) return;
         _progress.Report(_bootstrap.Facts(), _bootstrap.KnowsEarlierMembers);
         _progress.ResolveSilentSeeds(Self);
     }

@@ -37,13 +37,16 @@ internal sealed record NodeInfo(
     /// <summary>The cluster that its own cluster was made from, when a standby took over; otherwise null.</summary>
     public string? Predecessor { get; init; }
 
-    /// <summary>The brokers of its cluster, as far as it knows them. Null from older versions.</summary>
+    /// <summary>The brokers of its cluster, as far as it knows them. Null without a cluster.</summary>
     public ClusterMembers? Members { get; init; }
 
     /// <summary>False when a field is missing that every version sends.</summary>
     public bool IsWhole => Address is not null && ClusterId is not null && MetadataVoters is not null && Seeds is not null;
 
     public bool IsFormed => ClusterId.Length > 0;
+
+    /// <summary>True if its data directory has a level at which this version cannot work.</summary>
+    public bool NeedsMigration => IsFormed && Protocol.Min < FeatureLevel.Oldest;
 
     /// <summary>The address as HOST:PORT, for log messages.</summary>
     public string HostPort() => Address[(Address.IndexOf('@') + 1)..];
@@ -72,10 +75,8 @@ internal sealed record Propose(NodeInfo From, string ClusterId, IReadOnlyList<Me
     /// <summary>Higher than the round of every proposal that the proposer has heard of.</summary>
     public long Round { get; init; }
 
-    /// <summary>
-    /// All nodes that must accept before the cluster is created, voters or not. Null from older versions; then only the voters are known.
-    /// </summary>
-    public IReadOnlyList<MetadataVoter>? Participants { get; init; }
+    /// <summary>All nodes that must accept before the cluster is created, voters or not.</summary>
+    public IReadOnlyList<MetadataVoter> Participants { get; init; } = MetadataVoters;
 }
 
 /// <summary>
@@ -89,7 +90,7 @@ internal sealed record Accepted(string Address, string ClusterId) : IRpcMessage;
 /// </summary>
 internal sealed record Withdrawn(string Address, string ClusterId) : IRpcMessage
 {
-    /// <summary>The sender's data directory; empty from older versions.</summary>
+    /// <summary>The sender's data directory.</summary>
     public Guid Directory { get; init; }
 
     /// <summary>The highest round that the sender has heard of.</summary>
@@ -99,7 +100,7 @@ internal sealed record Withdrawn(string Address, string ClusterId) : IRpcMessage
 /// <summary>To every known node: all have accepted, and the cluster exists.</summary>
 internal sealed record Formed(string ClusterId, IReadOnlyList<MetadataVoter> MetadataVoters) : IRpcMessage
 {
-    /// <summary>The feature level of the new cluster. Older versions do not send it, and support only the oldest level.</summary>
+    /// <summary>The feature level of the new cluster.</summary>
     public int Level { get; init; } = FeatureLevel.Oldest;
 }
 
@@ -155,6 +156,7 @@ internal sealed record ClusterBootstrapSetup(
 
     /// <summary>
     /// The brokers in the metadata on this node's disk, committed or not. This node greets them, too, until the metadata has a leader.
+    /// Before a <see cref="Migration"/>: the brokers that were live, without standbys.
     /// </summary>
     public ClusterMembers Stored { get; init; } = ClusterMembers.None;
 

@@ -3,8 +3,8 @@ using Akka.Actor;
 
 namespace Chronik.Broker.Bootstrap;
 
-/// <summary>Reports once a second what a node without a cluster waits for, and which nodes it has met.</summary>
-internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes knownNodes, Founding founding)
+/// <summary>Reports once a second what a node waits for before it takes part in a cluster, and which nodes it has met.</summary>
+internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes knownNodes, Founding founding, Migration migration)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -18,6 +18,12 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
     {
         if (setup.Node.Time.GetElapsedTime(_reportedAt) < Interval) return;
         _reportedAt = setup.Node.Time.GetTimestamp();
+        if (self.NeedsMigration)
+        {
+            setup.Progress(migration.Progress);
+            return;
+        }
+
         List<NodeInfo> others = [.. knownNodes.Introductions.OrderBy(facts => facts.Id.Value)];
         string seen = others.Count == 0
             ? "no other node found yet"
@@ -51,6 +57,7 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
     private string DescribeWait(NodeInfo self, List<NodeInfo> others, bool knowsEarlierMembers)
     {
         NodeInfo? formed = others.Find(facts => facts.IsFormed);
+        if (formed is { NeedsMigration: true }) return $"waiting until cluster {formed.ClusterId} is migrated";
         if (formed is not null && founding.FindBlockingPromise(formed.ClusterId, formed.MetadataVoters) is { } blocking)
             return $"{Founding.WaitingFor(blocking)}, before cluster {formed.ClusterId} is joined";
         int missing = setup.Expect - others.Count - 1;

@@ -9,11 +9,10 @@ namespace Chronik.Broker.Bootstrap;
 internal sealed class Compatibility(ClusterBootstrapSetup setup, KnownNodes knownNodes)
 {
     /// <summary>
-    /// The feature levels that this node offers: at least the cluster's level. So a node that is too old sees that it cannot join, in every
-    /// version.
+    /// The feature levels that this node offers: from its data directory's level on. So a node that is too old sees that it cannot join, in
+    /// every version.
     /// </summary>
-    public ProtocolVersions SupportedLevels =>
-        Identity.IsFormed ? setup.Protocol with { Min = Math.Max(setup.Protocol.Min, Identity.Level) } : setup.Protocol;
+    public ProtocolVersions SupportedLevels => Identity.IsFormed ? setup.Protocol with { Min = Identity.Level } : setup.Protocol;
 
     private NodeIdentity Identity => setup.Node.Storage.Identity;
 

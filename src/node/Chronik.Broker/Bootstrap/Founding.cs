@@ -154,10 +154,8 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
     {
         // Only the listed participants accept. This node is not one if it has another data directory than the list says.
         MetadataVoter voter = new(Identity.NodeId, Identity.DirectoryId);
-        IReadOnlyList<MetadataVoter> participants = proposal.Participants ?? proposal.MetadataVoters;
-        // An older version lists only the voters, so a node that is no voter may be missing from its list.
-        bool mustBeListed = proposal.Participants is not null || participants.Any(known => known.Id == voter.Id);
-        if (mustBeListed && !participants.Contains(voter)) return false;
+        IReadOnlyList<MetadataVoter> participants = proposal.Participants;
+        if (!participants.Contains(voter)) return false;
         if (TooFewReason(participants.Select(participant => participant.Id)) is not null) return false;
         FoundingPromise promise = PromiseOf(proposal);
         if (Promises.Any(known => known.ClusterId == promise.ClusterId)) return true;

@@ -50,11 +50,14 @@ internal sealed class NodeBootstrap : IFoundingEffects
         KnownNodes = new KnownNodes(setup);
         _compatibility = new Compatibility(setup, KnownNodes);
         Founding = new Founding(setup, KnownNodes, this);
+        Migration = new Migration(setup, KnownNodes);
     }
 
     public KnownNodes KnownNodes { get; }
 
     public Founding Founding { get; }
+
+    public Migration Migration { get; }
 
     /// <summary>True when this node cannot be in this cluster or was removed from it. Then it ignores all messages.</summary>
     public bool IsRefused { get; private set; }
@@ -86,7 +89,8 @@ internal sealed class NodeBootstrap : IFoundingEffects
     /// <summary>Call once, before anything else.</summary>
     public void Start()
     {
-        if (Identity.IsFormed) StartAsMember();
+        if (Identity.NeedsMigration) MigrateIfSafe();
+        else if (Identity.IsFormed) StartAsMember();
         else Founding.Recover();
     }
 
@@ -189,6 +193,7 @@ internal sealed class NodeBootstrap : IFoundingEffects
         if (Identity.IsFormed)
         {
             ExitIfWrongCluster();
+            MigrateIfSafe();
             return;
         }
 
@@ -205,7 +210,7 @@ internal sealed class NodeBootstrap : IFoundingEffects
         Hello hello => hello.From is not { IsWhole: true },
         Welcome welcome => welcome.From is not { IsWhole: true },
         JoinRejected rejected => rejected is not { From.IsWhole: true, Reason: not null },
-        Propose propose => propose is not { From.IsWhole: true, ClusterId.Length: > 0, MetadataVoters.Count: > 0 },
+        Propose propose => propose is not { From.IsWhole: true, ClusterId.Length: > 0, MetadataVoters.Count: > 0, Participants: not null },
         Accepted accepted => accepted is not { Address: not null, ClusterId.Length: > 0 },
         Withdrawn withdrawn => withdrawn is not { Address: not null, ClusterId.Length: > 0 },
         Formed formed => formed is not { ClusterId.Length: > 0, MetadataVoters.Count: > 0 },
@@ -234,7 +239,8 @@ internal sealed class NodeBootstrap : IFoundingEffects
     private bool Meet(NodeInfo facts)
     {
         if (!Address.TryParse(facts.Address, out Address address) || address.Equals(_setup.Self)) return false;
-        if ((_compatibility.TooOldReason(facts) ?? _compatibility.TakenOverReason(facts)) is { } exitReason)
+        string? exitReason = _compatibility.TooOldReason(facts) ?? _compatibility.TakenOverReason(facts) ?? Migration.RefusalReason(facts);
+        if (exitReason is not null)
         {
             Refuse(exitReason);
             return false;
@@ -257,10 +263,12 @@ internal sealed class NodeBootstrap : IFoundingEffects
         node.HeardAt = _setup.Node.Time.GetTimestamp();
         node.OtherCluster = null;
         Founding.OnNodeIntroduced(facts);
-        if (facts.IsFormed && !Identity.IsFormed && Founding.TryPrepareToJoin(facts.ClusterId, facts.MetadataVoters))
+        if (facts is { IsFormed: true, NeedsMigration: false } && !Identity.IsFormed
+            && Founding.TryPrepareToJoin(facts.ClusterId, facts.MetadataVoters))
             TryJoin(facts.ClusterId, facts.MetadataVoters, facts.Protocol.Min);
+        MigrateIfSafe();
         if (IsRefused) return false;
-        if (facts.IsFormed && Identity.IsFormed) Connect(address, node);
+        if (facts.IsFormed && Identity is { IsFormed: true, NeedsMigration: false }) Connect(address, node);
         else Founding.ProposeIfReady();
         return true;
     }
@@ -299,6 +307,12 @@ internal sealed class NodeBootstrap : IFoundingEffects
 
     private void OnJoinRejected(JoinRejected rejected)
     {
+        if (Migration.RefusalReason(rejected.From) is { } tooOld)
+        {
+            Refuse(tooOld);
+            return;
+        }
+
         if (StopIfRemoved(rejected.From)) return;
         if (!rejected.IsOtherCluster)
         {
@@ -332,6 +346,24 @@ internal sealed class NodeBootstrap : IFoundingEffects
         bool hasOthers = Identity.MetadataVoters.Count > 1 || KnownNodes.Introductions.Any(facts => facts.IsFormed);
         if (AgeMs < _setup.SilenceTimeout.TotalMilliseconds || (hasOthers && _setup.IsLed())) return;
         if (_compatibility.WrongClusterReason() is { } reason) Refuse(reason);
+    }
+
+    private void MigrateIfSafe()
+    {
+        if (IsRefused || !Identity.NeedsMigration) return;
+        if (!Migration.MayBegin(hasListened: AgeMs >= _setup.SilenceTimeout.TotalMilliseconds)) return;
+        try
+        {
+            _effects.Info(_setup.Node.Storage.Owner.Migrate());
+        }
+        catch (Exception failure)
+        {
+            Refuse($"the data directory cannot be migrated: {failure.Message}");
+            return;
+        }
+
+        StartAsMember();
+        foreach (Address address in KnownNodes.All.Keys) Tell(address, new Hello(Facts()));
     }
 
     private void StartAsMember()

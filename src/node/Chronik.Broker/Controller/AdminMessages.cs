@@ -27,16 +27,16 @@ internal sealed record NodeDescribed(
     /// <summary>How complete its replicas are; null unless it is a standby.</summary>
     public StandbyStatus? Standby { get; init; }
 
-    /// <summary>Null without an object store, and from an older version.</summary>
+    /// <summary>Null without an object store.</summary>
     public BackupStatus? Backup { get; init; }
 
     /// <summary>Null if none of its replicas is being restored.</summary>
     public IReadOnlyList<RestoreStatus>? Restores { get; init; }
 
-    /// <summary>Its replicas that have no vote until a leader fills them, and know no leader. Null from an older node.</summary>
+    /// <summary>Its replicas that have no vote until a leader fills them, and know no leader.</summary>
     public IReadOnlyList<UnfilledReplica>? Unfilled { get; init; }
 
-    /// <summary>The partitions that it leads. Null unless they were asked for, and from an older node.</summary>
+    /// <summary>The partitions that it leads. Null unless they were asked for.</summary>
     public IReadOnlyList<PartitionSizes>? Sizes { get; init; }
 }
 

@@ -118,7 +118,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
             case BalancerCommand.Stop:
                 _isStopped = true;
                 _isStartedByOperator = false;
-                if (_tracker.Count > 0 && Image.Level >= FeatureLevel.Operable)
+                if (_tracker.Count > 0)
                 {
                     CancelAsync().PipeTo(Sender);
                     return;
@@ -147,8 +147,6 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         BalancerPlan remaining = RemainingPlan(input);
         int left = remaining.Moves.Count(move => move.MovesReplica);
         if (_isStopped) return Status("stopped", "an operator stopped it; chronik cluster balance starts it again");
-        if (Image.Level < FeatureLevel.Operable)
-            return Status("off", $"moving needs {FeatureLevel.Name} {FeatureLevel.Operable}, the cluster is at {Image.Level}");
         if (_refusal is not null) return Status("paused", _refusal);
         if (_tracker.Count > 0) return Status("moving", reason);
         bool isBalanced = remaining.Moves.Count == 0 && (scope == BalancerScope.All || state == "waiting");
@@ -180,7 +178,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         _tracker.UpdateFrom(Image);
         AskLeaders();
         _isStartedByOperator &= _setup.OperatorMoves.LastAt == _placedBeforeStart;
-        if (_isBusy || Image.Level < FeatureLevel.Operable) return;
+        if (_isBusy) return;
         if (RemoveLeavingBrokers()) return;
         if (_refusal is not null && _setup.Node.Time.GetElapsedTime(_refusedAt) < RefusalPause) return;
         bool isDue = _downSince.Count > 0 && _setup.Node.Time.GetElapsedTime(_settledAt) >= ReplanIntervalWhileDown;

@@ -46,13 +46,8 @@ internal sealed class BrokerMonitor(ControllerSetup setup, ILoggingAdapter logge
     /// </summary>
     public TargetMembers ChooseMembers(MetadataImage image, Partition log)
     {
-        ImmutableArray<NodeId> voters = [.. log.View.Replicas];
-        if (image.Level >= FeatureLevel.Operable)
-        {
-            int founderCount = setup.Node.Storage.Identity.MetadataVoters.Count;
-            voters = MetadataVoters.Choose(image, voters, founderCount, id => id == setup.Node.Self || setup.Node.Peers.IsAlive(id));
-        }
-
+        int founderCount = setup.Node.Storage.Identity.MetadataVoters.Count;
+        ImmutableArray<NodeId> voters = MetadataVoters.Choose(image, [.. log.View.Replicas], founderCount, setup.Node.Peers.IsAlive);
         ImmutableArray<NodeId> learners = [.. image.Brokers.Keys.Except(voters).OrderBy(id => id.Value)];
         return new TargetMembers(voters, learners);
     }

@@ -14,7 +14,7 @@ internal sealed class BrokerRegistration(ControllerSetup setup, CommandRouter ro
 
     /// <summary>True when the metadata contains this broker's current registration.</summary>
     public bool IsUpToDateIn(MetadataImage image) =>
-        image.Brokers.TryGetValue(setup.Registration.Id, out BrokerImage? known) && known.IsAs(setup.Registration.ToImage(image.Level));
+        image.Brokers.TryGetValue(setup.Registration.Id, out BrokerImage? known) && known.IsAs(setup.Registration.ToImage());
 
     /// <summary>True when the registration in the metadata is of this process.</summary>
     public bool HasThisProcessIn(MetadataImage image) =>

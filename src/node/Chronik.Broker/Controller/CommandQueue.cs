@@ -58,7 +58,8 @@ internal sealed class CommandQueue(
         {
             (Submit submit, IActorRef submitter) = next;
             if (metadata.Refusal is not null) submitter.Tell(new CommandRefused(KafkaError.KafkaStorageError, metadata.Refusal));
-            else if (!metadata.Leads) submitter.Tell(new CommandRefused(KafkaError.NotController, "this node does not lead the metadata"));
+            else if (!metadata.Leads || metadata.NeedsFirstRecords)
+                submitter.Tell(new CommandRefused(KafkaError.NotController, "this node does not lead the metadata"));
             else Decide(submit, submitter);
         }
 
@@ -109,13 +110,13 @@ internal sealed class CommandQueue(
     private bool TryWriteFirstRecords()
     {
         NodeIdentity identity = setup.Node.Storage.Identity;
-        List<MetadataRecord> first = [];
+        Draft first = new(metadata.Image, _decisions);
         IReadOnlyList<ScramChanged> users = [];
         if (metadata.Image.ClusterId.Length == 0)
         {
             try
             {
-                if (setup.Node.Level >= FeatureLevel.Secured) users = setup.FirstUsers();
+                users = setup.FirstUsers();
             }
             catch (Exception failure)
             {
@@ -124,19 +125,23 @@ internal sealed class CommandQueue(
             }
 
             first.Add(new ClusterFormed(identity.ClusterId));
-            first.AddRange(BrokerConfigs.AtFounding(identity.MetadataVoters.Count));
+            AddAll(BrokerConfigs.AtFounding(identity.MetadataVoters.Count));
         }
 
-        if (metadata.IsOfPredecessor) first.AddRange(TakenOver.Records(metadata.Image, identity.NodeId, identity.ClusterId));
-        // The data directory has the level at which the cluster was created, which the log may still lack.
-        if (metadata.Image.Level < setup.Node.Level) first.Add(new LevelChanged(setup.Node.Level));
-        first.AddRange(users);
-        RegisterBroker ownRegistration = setup.Registration;
-        if (!registration.IsUpToDateIn(metadata.Image))
-            first.AddRange(MetadataMachine.Decide(brokers.ImageFor(ownRegistration, metadata.Image), ownRegistration, _decisions).Records);
+        if (ClusterCommands.AdoptLevel(first, setup.Node.Level) is { } note) actor.Logger.Warning("{0}", note);
+        if (metadata.IsOfPredecessor) AddAll(TakenOver.Records(first.Image, identity.NodeId, identity.ClusterId));
+        AddAll(users);
+        RegisterBroker own = setup.Registration;
+        if (!registration.IsUpToDateIn(first.Image))
+            AddAll(MetadataMachine.Decide(brokers.ImageFor(own, first.Image), own, _decisions).Records);
         _needsFirstRecords = false;
-        if (first.Count > 0) Append(new Decision(first, []), sender: null);
+        if (first.Records.Count > 0) Append(new Decision(first.Records, []), sender: null);
         return true;
+
+        void AddAll(IEnumerable<MetadataRecord> records)
+        {
+            foreach (MetadataRecord record in records) first.Add(record);
+        }
     }
 
     private void Append(Decision decision, CommandSender? sender)

@@ -94,10 +94,10 @@ internal sealed class CommandRouter(
     /// <summary>The leader of a partition, or <see cref="NodeId.None"/> when unknown.</summary>
     public NodeId LeaderOf(PartitionId partitionId) => locator.LeaderOf(partitionId);
 
-    /// <summary>Another node's answer; null when the node is unreachable, too old, or too slow.</summary>
+    /// <summary>Another node's answer; null when the node is unreachable or too slow.</summary>
     public async Task<object?> AskNodeAsync(NodeId node, IAdminMessage message, TimeSpan timeout)
     {
-        if (!rpc.Supports(node, FeatureLevel.Operable) || !rpc.IsReachable(node)) return null;
+        if (!rpc.IsReachable(node)) return null;
         try
         {
             return await rpc.AskUntilTimeoutAsync<object>(node, message, timeout).ConfigureAwait(false);
@@ -112,7 +112,6 @@ internal sealed class CommandRouter(
     public async Task<object?> AskControllerAsync(IRpcMessage message, TimeSpan timeout)
     {
         NodeId leader = Controller;
-        if (message is IAdminMessage && leader.IsSome && !rpc.Supports(leader, FeatureLevel.Operable)) return null;
         if (leader == self)
         {
             if (message is DescribeMetadataQuorum)
@@ -123,10 +122,6 @@ internal sealed class CommandRouter(
 
         if (!leader.IsSome && partitions.Find(PartitionId.Metadata)?.View.Failure is { } failure)
             return new CommandRefused(KafkaError.KafkaStorageError, failure);
-        if (leader.IsSome && message is Submit { Command: { } command } && rpc.IsTooOld(leader, command.Since))
-            return new CommandRefused(
-                KafkaError.UnsupportedVersion,
-                $"the controller, node {leader}, is of an older version that does not know {command.GetType().Name}");
         if (!rpc.IsReachable(leader)) return null;
         object? answer = await rpc.AskUntilLostAsync(leader, message, timeout + Grace).ConfigureAwait(false);
         return answer ?? new CommandRefused(KafkaError.RequestTimedOut, $"controller {leader} was lost before it answered");

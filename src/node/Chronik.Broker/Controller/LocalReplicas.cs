@@ -51,7 +51,7 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
                     when image.Topics.TryGetValue(changed.Resource.Name, out TopicImage? topic):
                     configure.Add(topic.Id);
                     break;
-                case ConfigChanged { Resource.Kind: ConfigResourceKind.Broker } or LevelChanged:
+                case ConfigChanged { Resource.Kind: ConfigResourceKind.Broker }:
                     // A broker's default applies to every topic that does not override it. The level decides which topics are copied.
                     configure.UnionWith(image.TopicsById.Keys);
                     break;

@@ -37,6 +37,9 @@ internal sealed class MetadataFollower(
     /// </summary>
     public bool IsOfPredecessor => Image.ClusterId == setup.Node.Storage.Identity.Predecessor;
 
+    /// <summary>True until a controller has recorded the level of a new or migrated cluster. No client may use the image before.</summary>
+    public bool NeedsFirstRecords => Image.Level < FeatureLevel.Oldest;
+
     /// <summary>True while this node leads the log, and so is the controller.</summary>
     public bool Leads { get; private set; }
 
@@ -116,7 +119,7 @@ internal sealed class MetadataFollower(
     /// </summary>
     public void PublishWithoutLeader()
     {
-        if (IsOfPredecessor || Image.ClusterId.Length == 0 || ReferenceEquals(setup.Published.Image, Image)) return;
+        if (IsOfPredecessor || NeedsFirstRecords || ReferenceEquals(setup.Published.Image, Image)) return;
         long now = setup.Node.Time.GetTimestamp();
         if (_waitsSince == 0) _waitsSince = now;
         if (setup.Node.Time.GetElapsedTime(_waitsSince, now) < setup.FenceAfter) return;
@@ -197,7 +200,8 @@ internal sealed class MetadataFollower(
             // The image is complete on the leader, which has every committed record. On other nodes, it is complete once it
             // contains this process's registration. But a snapshot must end first: only then does the replica notice records that the
             // cluster has lost, so that replicas which only those records list are set aside, not deleted.
-            IsLoaded = !IsOfPredecessor && (view.IsLeader || (registration.HasThisProcessIn(Image) && !view.IsAhead));
+            IsLoaded = !IsOfPredecessor && !NeedsFirstRecords
+                && (view.IsLeader || (registration.HasThisProcessIn(Image) && !view.IsAhead));
             if (!IsLoaded) return;
             actor.Logger.Info("metadata loaded: {0} topics from {1} records", Image.Topics.Count, Image.Version);
             localReplicas.ApplyImage(before, Image);
@@ -215,7 +219,7 @@ internal sealed class MetadataFollower(
         else
         {
             localReplicas.ApplyChanges(before, Image, records, Leads);
-            isrChanged = before.Level < Image.Level ? MetadataIsrChanged.Anything : new MetadataIsrChanged([.. records.SelectMany(IsrOf)]);
+            isrChanged = new MetadataIsrChanged([.. records.SelectMany(IsrOf)]);
         }
 
         partitions.Tell(new MetadataFollowed(NextOffset));

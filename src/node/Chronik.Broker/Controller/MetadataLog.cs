@@ -49,11 +49,8 @@ internal static class MetadataLog
         return (image, found.Entries[^1].NextOffset);
     }
 
-    /// <summary>
-    /// The topics' settings in a node's own files, committed or not. The replay of the write-ahead log needs them, and does not wait for
-    /// the cluster. Call this before /partitions takes over the log.
-    /// </summary>
-    public static Dictionary<TopicId, TopicConfig> StoredConfigs(NodeStorage storage, BrokerSettings settings)
+    /// <summary>The metadata in a node's own files, committed or not. Call this before /partitions takes over the log.</summary>
+    public static MetadataImage StoredImage(NodeStorage storage)
     {
         MetadataImage image = MetadataImage.Empty;
         try
@@ -62,13 +59,22 @@ internal static class MetadataLog
             {
                 foreach (RecordView record in batch.Records()) image = image.Apply(MetadataRecordCodec.Read(record.Value), record.Offset);
             });
-            return image.TopicsById.ToDictionary(
-                topic => topic.Key, topic => TopicConfigs.Parse(image, topic.Value, storage.Identity.NodeId, settings));
+            return image;
         }
         catch (Exception)
         {
-            return []; // MetadataFollower and the replica will report the damage.
+            return MetadataImage.Empty; // MetadataFollower and the replica will report the damage.
         }
+    }
+
+    /// <summary>
+    /// The topics' settings in the <see cref="StoredImage"/>. The replay of the WAL needs them before any leader exists.
+    /// </summary>
+    public static Dictionary<TopicId, TopicConfig> StoredConfigs(NodeStorage storage, BrokerSettings settings)
+    {
+        MetadataImage image = StoredImage(storage);
+        return image.TopicsById.ToDictionary(
+            topic => topic.Key, topic => TopicConfigs.Parse(image, topic.Value, storage.Identity.NodeId, settings));
     }
 
     /// <summary>A batch of records. The caller must release it.</summary>

@@ -25,8 +25,7 @@ internal sealed class MetadataPropagation(NodeContext node, LocalPartitions part
     /// <summary>Completes when every node that is alive shows the metadata that this one has now. Never fails.</summary>
     public Task WaitAsync()
     {
-        if (node.Metadata.Image.Level < FeatureLevel.Secured || partitions.Find(PartitionId.Metadata) is not { } log)
-            return Task.CompletedTask;
+        if (partitions.Find(PartitionId.Metadata) is not { } log) return Task.CompletedTask;
         KafkaOffset end = log.View.HighWatermark;
         lock (_lock)
         {

@@ -15,7 +15,6 @@ namespace Chronik.Broker.Coordinators;
 /// <see cref="ShareStateResponse"/>.
 /// </summary>
 /// <param name="Epoch">The coordinator's epoch.</param>
-/// <param name="IsNewGroup">Older versions neither send nor read it.</param>
 internal sealed record ShareStateRequest(
     string GroupId, ShareOrderKind Kind, int Epoch, IReadOnlyList<ShareStatePartition> Partitions, bool IsNewGroup = false) : IRpcMessage;
 
@@ -26,7 +25,6 @@ internal sealed record ShareStatePartition(Guid Topic, int Partition, long Offse
 internal sealed record ShareStateResponse(IReadOnlyList<ShareStateResult> Results) : IRpcMessage;
 
 /// <summary>The fields of a <see cref="ShareAnswer"/>.</summary>
-/// <param name="Tally">Older versions neither send nor read it.</param>
 internal sealed record ShareStateResult(KafkaError Error, long Start, int Epoch, long Open, ShareTally? Tally = null);
 
 /// <summary>Passes requests of share groups' coordinators to the leaders of partitions, on any node. Thread-safe.</summary>
@@ -108,7 +106,7 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         // If the log ends with a jump, consumers may be shown an end before the jump. The hidden offsets, from that end to the high
         // watermark, have no records, so they do not count as unfinished.
         KafkaOffset shownEnd = view.ShownEnd();
-        bool startsInHiddenJump = node.Metadata.Image.HidesJumps() && start > shownEnd && start <= view.HighWatermark;
+        bool startsInHiddenJump = start > shownEnd && start <= view.HighWatermark;
         if (startsInHiddenJump) start = shownEnd;
         long unfinishedRecords = state.CountOpen(view.LogStartOffset, view.HighWatermark) - state.CountOpen(shownEnd, view.HighWatermark);
         return new ShareStateResult(error, start.Value, view.Epoch.Value, unfinishedRecords, tally);

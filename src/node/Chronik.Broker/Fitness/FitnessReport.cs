@@ -42,28 +42,16 @@ internal sealed record FitnessReport(UnfitReason Reason, string? Problem)
     /// <summary>True while work has waited long enough for a stall, even if the other nodes wait, too. Pings do not carry it.</summary>
     public bool IsWaiting { get; init; }
 
-    /// <summary>Null from versions that do not measure their disks.</summary>
+    /// <summary>Null until the node has reported.</summary>
     public DiskReport? Disk { get; init; }
 
     /// <summary>The longest time for which any of the node's work has lately made no progress, without its own past stalls.</summary>
     public TimeSpan LongestWait { get; init; }
-
-    /// <summary>Below level 8, a slow disk is the only reason for which a node keeps a peer's leaderships.</summary>
-    public DiskReport? DiskForOlderNodes =>
-        IsFit || Disk is { IsSlow: true } ? Disk : new DiskReport(LongestWait, SlowerThan: TimeSpan.Zero);
 
     /// <summary>
     /// True if this node's replicas should treat those of a peer as lost. That does not begin while this node waits as well, as on a shared
     /// storage that hangs. Elections could not store their votes then, so partitions would only lose their leaders.
     /// </summary>
     /// <param name="hasBegun">True if they do so already.</param>
-    public bool HeedsStallOf(FitnessReport? peer, bool hasBegun) => peer is { IsStalled: true } && (hasBegun || !IsWaiting);
-
-    /// <summary>The report of a node below level 8, which judges only its disk.</summary>
-    public static FitnessReport OfOlderNode(DiskReport? disk) =>
-        new(disk is { IsSlow: true } ? UnfitReason.SlowDisk : UnfitReason.None, disk?.Problem)
-        {
-            Disk = disk,
-            LongestWait = disk?.SyncTime ?? TimeSpan.Zero,
-        };
+    public bool HeedsStallOf(FitnessReport peer, bool hasBegun) => peer.IsStalled && (hasBegun || !IsWaiting);
 }

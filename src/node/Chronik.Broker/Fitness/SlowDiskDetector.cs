@@ -45,7 +45,7 @@ internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
     /// <summary>Takes a measurement, and updates <see cref="Report"/>.</summary>
     /// <param name="synced">The median of the syncs since the last call; null without any.</param>
     /// <param name="running">How long the present write has taken so far; zero without one.</param>
-    /// <param name="peers">The reports of the reachable nodes; null for an older version.</param>
+    /// <param name="peers">The reports of the reachable nodes; null for one that has not reported yet.</param>
     public void Check(TimeSpan? synced, TimeSpan running, IReadOnlyList<DiskReport?> peers)
     {
         long now = time.GetTimestamp();
@@ -62,8 +62,7 @@ internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
 
         _measuredAt = now;
         TimeSpan? peersTime = MedianOf(peers) ?? Report.SlowerThan;
-        // No disk counts as slow while a peer runs an older version, because that peer would return the leaderships at once.
-        bool seemsSlow = !peers.Contains(null) && IsFarSlower(ownTime, peersTime);
+        bool seemsSlow = IsFarSlower(ownTime, peersTime);
         _contradictions = seemsSlow == Report.IsSlow ? 0 : _contradictions + 1;
         if (_contradictions == 1) _contradictedSince = now;
         TimeSpan minDuration = Report.IsSlow ? limits.HealthyAfter : limits.SlowAfter;

@@ -108,13 +108,6 @@ internal sealed class LeaderTransferClient(
                 IActorRef here = await leaderships.ConfigureAwait(false);
                 answer = await here.Ask<LeadersTransferred>(request, timeout + Grace).ConfigureAwait(false);
             }
-            else if (rpc.IsTooOld(leader, LeadershipsActor.Level))
-            {
-                string why = $"node {leader}, which leads it, runs an older version that cannot transfer leaderships";
-                ItemResult unsupported = new(KafkaError.UnsupportedVersion, why);
-                foreach (int index in indexes) results[index] = unsupported;
-                return;
-            }
             else if (rpc.IsKnown(leader))
             {
                 answer = await rpc.AskUntilTimeoutAsync<LeadersTransferred>(leader, request, timeout + Grace).ConfigureAwait(false);

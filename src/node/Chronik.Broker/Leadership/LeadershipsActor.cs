@@ -27,9 +27,6 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
 {
     public const string Name = "leaderships";
 
-    /// <summary>The first feature level at which a node knows the messages for leadership transfers.</summary>
-    public const int Level = 2;
-
     private readonly LeadershipsSetup _setup;
     private readonly NodeContext _node;
     private readonly IActorRef _self = Context.Self;

@@ -76,11 +76,7 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers t
     private void AnnounceStop()
     {
         _shutdown!.AnnouncedAt = setup.Node.Time.GetTimestamp();
-        foreach (PeerEntry other in setup.Others.All)
-        {
-            if (!setup.Rpc.Supports(other.Id, LeadershipsActor.Level)) continue;
-            setup.Rpc.Tell(other.Id, new NodeStopping(setup.Node.Self), ActorRefs.NoSender);
-        }
+        foreach (PeerEntry other in setup.Others.All) setup.Rpc.Tell(other.Id, new NodeStopping(setup.Node.Self), ActorRefs.NoSender);
     }
 
     private void TransferUnlessBusy(Shutdown shutdown, Partition partition, TimeSpan elapsed)

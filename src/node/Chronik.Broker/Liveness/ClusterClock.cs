@@ -19,7 +19,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
     private const long NoOrigin = long.MinValue;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<NodeId, long> _peerOrigins = []; // The origins of the nodes in contact; NoOrigin for older versions.
+    private readonly Dictionary<NodeId, long> _peerOrigins = []; // The origins of the nodes in contact.
     private long _agreedOrigin = NoOrigin;
 
     public TimeProvider Machine => machine;
@@ -47,7 +47,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
             lock (_lock)
             {
                 if (_peerOrigins.Count == 0 && !IsAlone()) return 0;
-                return PeerOrigins.Select(origin => origin + ElapsedMs).Append(MachineMs).Min();
+                return _peerOrigins.Values.Select(origin => origin + ElapsedMs).Append(MachineMs).Min();
             }
         }
     }
@@ -71,8 +71,6 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
 
     private long ElapsedMs => (long)machine.GetElapsedTime(0).TotalMilliseconds;
 
-    private IEnumerable<long> PeerOrigins => _peerOrigins.Values.Where(origin => origin != NoOrigin);
-
     public static bool AreClose(long oneMs, long otherMs) => Math.Abs(oneMs - otherMs) <= ToleranceMs;
 
     /// <summary>The <see cref="ExpiryMs"/> of any clock. The nodes of a test may share one, which they do not compare.</summary>
@@ -92,8 +90,8 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
         return AreClose(own.ToUnixTimeMilliseconds(), agreedMs) ? own : DateTimeOffset.FromUnixTimeMilliseconds(agreedMs);
     }
 
-    /// <summary>Takes the time from a peer's ping; null if its version does not tell it.</summary>
-    public void OnPing(PeerContact contact, PingTimes ping, long? clockMs)
+    /// <summary>Takes the time from a peer's ping.</summary>
+    public void OnPing(PeerContact contact, PingTimes ping, long clockMs)
     {
         // Ignore a ping that may be old, as after a pause of this process: the peer's clock would seem to be behind.
         // Echo is when this node sent the last ping that the peer had received (0: none), so the peer's ping is no older than that.
@@ -101,7 +99,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
         lock (_lock)
         {
             if (!contact.IsAlive) return;
-            _peerOrigins[contact.Peer] = clockMs is { } peerMs ? peerMs - ElapsedMs : NoOrigin;
+            _peerOrigins[contact.Peer] = clockMs - ElapsedMs;
             if (FindMajorityOrigin(MachineMs - ElapsedMs) is not { } origin) return;
             if (!IsAgreed || Math.Abs(origin - _agreedOrigin) > JitterMs) Volatile.Write(ref _agreedOrigin, origin);
         }
@@ -113,17 +111,15 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
     }
 
     private long MostDistantOrigin(long own) =>
-        PeerOrigins.Append(IsAgreed ? _agreedOrigin : own).MaxBy(origin => Math.Abs(own - origin));
+        _peerOrigins.Values.Append(IsAgreed ? _agreedOrigin : own).MaxBy(origin => Math.Abs(own - origin));
 
     /// <summary>The median of the known clocks, if most of them are close to it, and at least two.</summary>
     private long? FindMajorityOrigin(long own)
     {
-        Span<long> origins = stackalloc long[_peerOrigins.Count + 1];
         int known = 0;
+        Span<long> origins = stackalloc long[_peerOrigins.Count + 1];
         origins[known++] = own;
-        foreach (long origin in _peerOrigins.Values)
-            if (origin != NoOrigin) origins[known++] = origin;
-        origins = origins[..known];
+        foreach (long origin in _peerOrigins.Values) origins[known++] = origin;
         origins.Sort();
         long median = origins[(known - 1) / 2];
         int closeClocks = 0;

@@ -52,7 +52,7 @@ internal sealed class ElectionTimeouts
     /// Records the peer's timeout, and updates the file if necessary. Returns true if the ping must be answered at once: the peer's timeout
     /// is shorter, so this node's own pings are too rare to renew the peer's leases.
     /// </summary>
-    /// <param name="named">Null from an older release, which is taken to have this node's timeout.</param>
+    /// <param name="named">Null if the ping names no valid one. Then this node's timeout counts.</param>
     public bool OnPing(NodeId peer, long? named)
     {
         long ms = named ?? OwnMs;

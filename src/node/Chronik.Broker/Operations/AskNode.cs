@@ -37,9 +37,6 @@ internal sealed class NodeRequests(NodeId self, NodeRpcClient rpc, PublishedMeta
         if (node == self) return Unpacked(await AnswerAsync(ask).ConfigureAwait(false));
         if (!rpc.IsReachable(node)) return (null, "it cannot be reached");
 
-        // An older node would treat the request as a damaged message.
-        if (published.Image.Brokers.TryGetValue(node, out BrokerImage? broker) && broker.Protocol.Max < FeatureLevel.Operable)
-            return (null, "its version is too old to answer");
         try
         {
             return await rpc.AskUntilTimeoutAsync<object>(node, ask, timeout).ConfigureAwait(false) is NodeAnswered answered

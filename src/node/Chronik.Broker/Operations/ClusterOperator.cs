@@ -149,14 +149,7 @@ public sealed class ClusterOperator
 
     /// <exception cref="TimeoutException">There is no controller, or it did not answer.</exception>
     /// <exception cref="MetadataAppendException">The result is unknown.</exception>
-    internal Task<ItemResult> DemoteAsync(DemoteBroker demote)
-    {
-        // During an upgrade, the controller may be too old to say how to reach the level.
-        bool isControllerOld = Image.Brokers.GetValueOrDefault(_router.Controller)?.Protocol.Max < demote.Since;
-        return isControllerOld && BrokerCommands.RefuseDemotionAt(Image.Level) is { } refusal
-            ? Task.FromResult(refusal)
-            : SubmitOneAsync(demote);
-    }
+    internal Task<ItemResult> DemoteAsync(DemoteBroker demote) => SubmitOneAsync(demote);
 
     /// <summary>Raises the cluster's feature level.</summary>
     /// <exception cref="TimeoutException">There is no controller, or it did not answer.</exception>
@@ -185,12 +178,6 @@ public sealed class ClusterOperator
 
     private async Task<ItemResult> CommandBalancerAsync(BalancerCommand command)
     {
-        if (Image.Level < FeatureLevel.Operable)
-        {
-            string message = $"Moving partitions needs {FeatureLevel.Name} {FeatureLevel.Operable}, this cluster is at {Image.Level}.";
-            return new ItemResult(KafkaError.UnsupportedVersion, message);
-        }
-
         ThrowWithoutController();
         return await AskBalancerAsync(command).ConfigureAwait(false) switch
         {

@@ -22,7 +22,6 @@ internal sealed class HiddenJumps(NodeContext node, PartitionLocator locator, Lo
     {
         MetadataImage image = node.Metadata.Image;
         Dictionary<TopicPartition, HiddenJump> jumps = [];
-        if (!image.HidesJumps()) return jumps;
         HashSet<PartitionId> elsewhere = [];
         foreach (TopicPartition name in names)
         {

@@ -13,7 +13,7 @@ internal sealed class DescribeEndOffsets : IAdminMessage
 {
     public static readonly DescribeEndOffsets Instance = new();
 
-    /// <summary>Null for all partitions, without their shown ends. Nodes before 0.5 ignore it.</summary>
+    /// <summary>Null for all partitions, without their shown ends.</summary>
     public IReadOnlyList<PartitionId>? Partitions { get; init; }
 }
 

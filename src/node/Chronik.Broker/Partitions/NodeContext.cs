@@ -24,10 +24,7 @@ internal sealed record NodeContext(
     /// </summary>
     public bool StandsAlone { get; init; } = true;
 
-    /// <summary>
-    /// The cluster's feature level, as far as this node knows; it never decreases. It applies to data on disk and to the metadata; messages
-    /// to another node use <see cref="PeerHub.LevelWith"/>.
-    /// </summary>
+    /// <summary>The cluster's level, as far as this node knows; it never decreases. A new format waits for it.</summary>
     public int Level => Storage.Identity.Level;
 
     /// <summary>Which nodes are fit to lead.</summary>
@@ -53,7 +50,6 @@ internal sealed record NodeContext(
         TickInterval = Ticker.Options.Tick,
         LeaseTimestamps = (long)(Ticker.Options.Lease.TotalSeconds * Time.TimestampFrequency),
         Snapshots = Snapshots,
-        Level = () => Level,
         ExpiryClock = () => ExpiryMs,
         IsClockDisputed = () => IsClockDisputed,
         Targets = new NodeDeliveryTargets(this),

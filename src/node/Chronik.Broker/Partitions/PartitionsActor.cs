@@ -46,6 +46,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     private readonly HashSet<PartitionId> _dropping = []; // Their files are being deleted.
 
     private Compactor? _compactor;
+    private bool _hasBegun;
     private long _snapshotAt; // The last event that the latest snapshot covers.
 
     public PartitionsActor(NodeContext node, LocalPartitions partitions, Dictionary<TopicId, TopicConfig> storedConfigs)
@@ -63,12 +64,12 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
             _snapshotAt = offer.Metadata.SequenceNr;
             foreach (ReplicaAssigned assigned in ((ReplicaAssignments)offer.Snapshot).All) _replicas.Assigned[assigned.Group] = assigned;
         });
-        Recover<RecoveryCompleted>(_ =>
+        Recover<RecoveryCompleted>(_ => Begin());
+        Command<AssignReplicas>(assign =>
         {
-            if (_node.Storage.Identity.IsTakingOver) TakeOverReplicas();
-            else StartAll();
+            Begin();
+            Assign(assign.Replicas);
         });
-        Command<AssignReplicas>(assign => Assign(assign.Replicas));
         Command<UnassignReplicas>(unassign => Unassign(unassign.Groups, unassign.AreElsewhere));
         Command<PartitionsMoved>(moved =>
         {
@@ -119,6 +120,15 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     {
         _compactor?.Dispose();
         base.PostStop();
+    }
+
+    /// <summary>Replicas write today's formats, so they wait for a migration. After it, bootstrap assigns the metadata's replica.</summary>
+    private void Begin()
+    {
+        if (_hasBegun || _node.Storage.Identity.NeedsMigration) return;
+        _hasBegun = true;
+        if (_node.Storage.Identity.IsTakingOver) TakeOverReplicas();
+        else StartAll();
     }
 
     /// <summary>

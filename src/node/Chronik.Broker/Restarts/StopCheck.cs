@@ -44,20 +44,6 @@ internal sealed class StopCheck(RestartSetup setup, SyncCheck own)
     private async Task<SyncDescribed> AskAsync(NodeId node)
     {
         if (!setup.Nodes.IsAlive(node)) return Unusable("is down");
-        if (setup.Nodes.LevelWith(node) < FeatureLevel.Verifiable) return ByInSyncReplicas(node);
         return await setup.AskAsync<SyncDescribed>(node, DescribeSync.Instance, AnswerTimeout) ?? Unusable("does not answer");
-    }
-
-    /// <summary>An older version cannot be asked. In a rolling upgrade it has not restarted yet, so the in-sync replicas tell.</summary>
-    private SyncDescribed ByInSyncReplicas(NodeId node)
-    {
-        IEnumerable<PartitionId> all = setup.Node.Metadata.Image.Topics.Values
-            .SelectMany(topic => topic.Partitions.Select((_, i) => new PartitionId(topic.Id, i)));
-        Partition? metadata = setup.Partitions.Find(PartitionId.Metadata);
-        bool mayBeVoter = metadata is null || metadata.PublishedView.Replicas.Contains(node);
-        if (mayBeVoter) all = all.Append(PartitionId.Metadata);
-        return new SyncDescribed(Behind: [.. all.Where(id => !IsInSync(id))], Leaderless: []);
-
-        bool IsInSync(PartitionId id) => setup.InSync(id) is { } isr && isr.Contains(node);
     }
 }

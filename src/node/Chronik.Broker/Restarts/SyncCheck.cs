@@ -46,7 +46,7 @@ internal sealed record RestartSetup(
 /// <summary>Finds the replicas of this node that have not caught up. Thread-safe.</summary>
 /// <remarks>
 /// The in-sync replicas alone do not tell: a follower stays among them for replica.lag.time.max.ms after its node has stopped. So this
-/// class asks the leaders where their logs end, and gives the replicas a moment to get there. Leaders of older versions answer, too.
+/// class asks the leaders where their logs end, and gives the replicas a moment to get there.
 /// The simulator runs this folder in virtual time, so its classes await without ConfigureAwait(false).
 /// </remarks>
 internal sealed class SyncCheck(RestartSetup setup)

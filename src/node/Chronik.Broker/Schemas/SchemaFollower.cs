@@ -59,11 +59,6 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, Func<Task<
     private async Task<string?> ReadAsync()
     {
         MetadataImage? image = node.Metadata.Image;
-        if (image.Level < FeatureLevel.RecordAware)
-        {
-            string advice = FeatureLevel.HowToReach(FeatureLevel.RecordAware, image.Level);
-            throw new RegistryException(RegistryErrors.StoreError, $"The schema registry needs {advice}");
-        }
 
         // Another node may have created the topic a moment ago.
         if (!image.Topics.ContainsKey(TopicNames.Schemas)) image = await readMetadata();

@@ -15,14 +15,8 @@ internal enum FrameRecord : byte
     /// <summary>The partitions that the sender leads, or leads no longer.</summary>
     Leaders = 3,
 
-    /// <summary>A step of a snapshot transfer, in the format of level 1.</summary>
-    Snapshot = 4,
-
-    /// <summary>A step of a snapshot transfer, in the format of level 2.</summary>
+    /// <summary>A step of a snapshot transfer.</summary>
     SnapshotStep = 7,
-
-    /// <summary>Reserved. Older releases send it to each other, but not to a node whose pings do not ask for it.</summary>
-    RelayedPings = 8,
 }
 
 /// <summary>The start of every frame. Little endian.</summary>
@@ -60,7 +54,7 @@ internal struct FrameHeader
 /// <summary>
 /// The format of frames: the header, then records, each with its kind (1 byte) and length (4 bytes). A reader checks the checksum and every
 /// length, so a malformed frame costs at most its own bytes. The version covers the header and the framing of records. When a record
-/// changes, it gets a new kind, which is sent only to nodes of that level (<see cref="PeerHub.LevelWith"/>).
+/// changes, it gets a new kind, which is sent only at the new level.
 /// </summary>
 internal static class FrameFormat
 {

@@ -55,9 +55,8 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
                 if (message.From == link.Node && FindReceiver(partitionId) is { } member) member.Tell(received, ActorRefs.NoSender);
                 else received.Release();
                 return true;
-            case FrameRecord.Snapshot or FrameRecord.SnapshotStep:
-                int level = kind == FrameRecord.Snapshot ? FeatureLevel.Oldest : FeatureLevel.Operable;
-                if (PeerSnapshot.Read(ref record, level, link.Node, frame, recordAt) is not { } part) return false;
+            case FrameRecord.SnapshotStep:
+                if (PeerSnapshot.Read(ref record, link.Node, frame, recordAt) is not { } part) return false;
                 if (FindReceiver(part.Message.Group) is { } replica) replica.Tell(part, ActorRefs.NoSender);
                 else part.Release();
                 return true;

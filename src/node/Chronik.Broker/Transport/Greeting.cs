@@ -4,9 +4,8 @@ using System.Text;
 namespace Chronik.Broker.Transport;
 
 /// <summary>
-/// The first bytes in each direction: 8 bytes of magic, u16 version, u16 length, two texts, each with a u16 length, and a byte of flags,
-/// which older nodes neither send nor read. The node that opens the connection speaks first. Version 1 belongs to releases that used the
-/// original Akka.Remote transport. They answer a greeting of another version with their own, so both sides recognise each other.
+/// The first bytes in each direction: 8 bytes of magic, u16 version, u16 length, two texts, each with a u16 length, and a byte of flags.
+/// The node that opens the connection speaks first.
 /// </summary>
 /// <param name="From">The sender's public address.</param>
 /// <param name="Text">
@@ -15,16 +14,11 @@ namespace Chronik.Broker.Transport;
 internal sealed record Greeting(string From, string Text)
 {
     private const ushort Version = 2;
-    private const ushort OldVersion = 1;
     private const int VersionAt = 8;
     private const int LengthAt = 10;
-    private const int OldAddressAt = 17; // Counted from the end of the preface.
     private const int PrefaceBytes = 12; // Magic, version and length.
     private const int MaximumBytes = 2 << 10;
-    private const byte BareFlag = 1;
-
-    /// <summary>True if the sender reads <see cref="BareFrames"/>.</summary>
-    public bool ReadsBareFrames { get; init; } = true;
+    private const byte BareFlag = 1; // The last release sends BareFrames only to a node that sets it.
 
     private static ReadOnlySpan<byte> Magic => "AkRemote"u8;
 
@@ -33,7 +27,7 @@ internal sealed record Greeting(string From, string Text)
         byte[] bytes = new byte[PrefaceBytes + MaximumBytes];
         int textAt = Write(bytes, PrefaceBytes, From);
         int end = Write(bytes, textAt, Text);
-        if (ReadsBareFrames) bytes[end++] = BareFlag;
+        bytes[end++] = BareFlag;
         Magic.CopyTo(bytes);
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(VersionAt), Version);
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(LengthAt), (ushort)(end - PrefaceBytes));
@@ -56,17 +50,12 @@ internal sealed record Greeting(string From, string Text)
         {
             throw new PeerRejectedException(
                 "runs a release that cannot form a cluster with this one: stop all nodes, then start all of them on the same version "
-                + "(docs/operate/cluster.md)")
-            {
-                // An old node sends its public address after its lane, association, uid and frame limit.
-                Node = version == OldVersion && Read(rest, OldAddressAt, out _) is { } from ? from[(from.IndexOf('@') + 1)..] : null,
-            };
+                + "(docs/operate/cluster.md)");
         }
 
-        if (length != rest.Length || Read(rest, 0, out int textAt) is not { } address || Read(rest, textAt, out int end) is not { } text)
+        if (length != rest.Length || Read(rest, 0, out int textAt) is not { } address || Read(rest, textAt, out _) is not { } text)
             throw new PeerRejectedException("sent a damaged greeting");
-        bool readsBareFrames = end < rest.Length && (rest[end] & BareFlag) != 0;
-        return new Greeting(address, text) { ReadsBareFrames = readsBareFrames };
+        return new Greeting(address, text);
     }
 
     private static async Task<int> FillAsync(PeerSocket socket, Memory<byte> bytes, CancellationToken cancellation)
@@ -117,6 +106,6 @@ internal sealed record Greeting(string From, string Text)
 /// </summary>
 internal sealed class PeerRejectedException(string message) : Exception(message)
 {
-    /// <summary>The node's public address, if it sent one.</summary>
+    /// <summary>The node's public address, if it is known.</summary>
     public string? Node { get; init; }
 }

@@ -24,12 +24,6 @@ internal sealed class NodeRpcClient(PeerHub peers, PeerRegistry registry)
 
     public bool IsReachable(NodeId node) => node.IsSome && peers.IsAlive(node) && IsKnown(node);
 
-    /// <summary>True if the node is known to understand the requests of a feature level.</summary>
-    public bool Supports(NodeId node, int level) => peers.LevelWith(node) >= level;
-
-    /// <summary>True if the node is alive and lacks a feature level. The version of a lost node is unknown.</summary>
-    public bool IsTooOld(NodeId node, int level) => !Supports(node, level) && peers.IsAlive(node);
-
     /// <summary>Sends a message that has no answer, unless the node is unknown.</summary>
     public void Tell(NodeId node, IRpcMessage message, IActorRef? sender) => registry.Find(node)?.Rpc.Tell(message, sender);
 

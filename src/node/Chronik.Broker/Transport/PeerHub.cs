@@ -114,17 +114,13 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     /// <param name="directory">The id of its data directory.</param>
     /// <param name="control">Receives the control lane.</param>
     /// <param name="bulk">Receives the bulk lane.</param>
-    /// <param name="newestLevel">The newest feature level that the node supports.</param>
     /// <param name="sendBare">Sends a ping's frame past Akka.Remote, or returns false (<see cref="BareFrames"/>).</param>
-    public void Connect(
-        NodeId node, Guid directory, ICanTell control, ICanTell bulk, int newestLevel = FeatureLevel.Newest,
-        Func<byte[], bool>? sendBare = null)
+    public void Connect(NodeId node, Guid directory, ICanTell control, ICanTell bulk, Func<byte[], bool>? sendBare = null)
     {
         Invariant.Require(node != Self);
         _stopping.TryRemove(node, out _); // This may be a new process; a process that stops says so again.
         if (_links.TryGetValue(node, out PeerLink? known) && known.Directory == directory)
         {
-            known.NewestLevel = newestLevel;
             known.SendBare = sendBare;
             known.Redirect(control, bulk);
             known.Ping();
@@ -135,7 +131,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
         // A random number differs from those of earlier contacts and processes. The upper half is left free for counting up.
         long firstContactNumber = Random.Shared.NextInt64(1, long.MaxValue / 2);
         PeerContact contact = Detector.Add(node, firstContactNumber, Now);
-        PeerLink link = new(this, contact, directory, control, bulk) { NewestLevel = newestLevel, SendBare = sendBare };
+        PeerLink link = new(this, contact, directory, control, bulk) { SendBare = sendBare };
         _links[node] = link;
         StartOrStopTimer();
         link.Ping();
@@ -175,17 +171,6 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
         reports.Clear();
         foreach ((NodeId node, PeerLink link) in _links)
             if (link.IsAlive) reports.Add(Fitness.Of(node));
-    }
-
-    /// <summary>
-    /// The highest feature level that both nodes support, or the oldest while the other node's is unknown. Send nothing newer to it. After
-    /// a downgrade this node may learn of the lower level a moment late. Until then the other node cannot read newer messages, and they are
-    /// lost like any message may be.
-    /// </summary>
-    public int LevelWith(NodeId node)
-    {
-        if (node == Self) return Options.NewestLevel;
-        return _links.TryGetValue(node, out PeerLink? link) ? Math.Min(Options.NewestLevel, link.NewestLevel) : FeatureLevel.Oldest;
     }
 
     /// <summary>True when both nodes hear each other, and for this node itself.</summary>

@@ -31,7 +31,6 @@ internal sealed class PeerLink
     private long _heardFromPeer;
     private long _followed = KafkaOffset.Unknown.Value;
     private int _pingsUnheard;
-    private int _newestLevel;
     private bool _announcesLater;
 
     public PeerLink(PeerHub hub, PeerContact contact, Guid directory, ICanTell control, ICanTell bulk)
@@ -47,12 +46,6 @@ internal sealed class PeerLink
 
     /// <summary>Frames from another data directory are not from this peer.</summary>
     public Guid Directory { get; }
-
-    public int NewestLevel
-    {
-        get => Volatile.Read(ref _newestLevel);
-        set => Volatile.Write(ref _newestLevel, value);
-    }
 
     public Func<byte[], bool>? SendBare { get; set; }
 
@@ -131,15 +124,11 @@ internal sealed class PeerLink
     /// </summary>
     public void Ping()
     {
-        bool readsTimes = _hub.LevelWith(Node) >= FeatureLevel.Recoverable;
-        bool readsFitness = _hub.LevelWith(Node) >= FeatureLevel.Demotable;
-        FitnessReport fitness = _hub.Fitness.Of(_hub.Self);
         Ping ping = new(Contact.NextPing(_hub.Now), Volatile.Read(ref _heardFromPeer), _hub.Followed)
         {
-            Disk = readsFitness ? fitness.Disk : fitness.DiskForOlderNodes,
-            Fitness = readsFitness ? fitness : null,
-            ClockMs = readsTimes ? _hub.Clock?.MachineMs : null,
-            ElectionTimeoutMs = readsTimes ? _hub.Options.Timeouts?.OwnMs : null,
+            Fitness = _hub.Fitness.Of(_hub.Self),
+            ClockMs = _hub.Clock?.MachineMs,
+            ElectionTimeoutMs = _hub.Options.Timeouts?.OwnMs,
         };
         Outgoing message = new(default, default, ping);
         if (IsAlive && SendBare is { } sendBare && _control.TrySendBeside(message, sendBare)) return;
@@ -182,8 +171,8 @@ internal sealed class PeerLink
         _hub.Detector.OnPing(Contact, ping.Times, _hub.Now, heedsStall);
         if (needsAnswerNow) Ping();
         Volatile.Write(ref _followed, ping.Followed.Value);
-        if (IsAlive) _hub.Fitness.Set(Node, ping.Fitness ?? FitnessReport.OfOlderNode(ping.Disk));
-        _hub.Clock?.OnPing(Contact, ping.Times, ping.ClockMs);
+        if (IsAlive) _hub.Fitness.Set(Node, ping.Fitness);
+        if (ping.ClockMs is { } clockMs) _hub.Clock?.OnPing(Contact, ping.Times, clockMs);
         lock (_announcing)
         {
             bool peerHasForgotten = ping.Heard < _heardByPeer;

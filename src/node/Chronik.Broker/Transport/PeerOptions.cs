@@ -27,8 +27,6 @@ internal sealed record PeerOptions
 
     public NodeMeters Meters { get; init; } = new();
 
-    public int NewestLevel { get; init; } = FeatureLevel.Newest;
-
     /// <summary>Largest size of a frame, unless a single message is larger.</summary>
     public int FrameBytes { get; init; } = 64 << 10;
 }

@@ -6,18 +6,17 @@ namespace Chronik.Broker.Transport;
 /// <summary>One message (a step) of sending a snapshot, between nodes and on its way to the replica.</summary>
 internal sealed record PeerSnapshot(SnapshotMessage Message) : IPeerRecord, IRefusable
 {
-    // The fields in the order of Write, without the payload. Level 2 (Operable) adds LogEnd, Checksum and RawBytes.
-    private const int OldFixedBytes = FrameFormat.GroupBytes + 1 + (6 * sizeof(long)) + sizeof(int);
-    private const int FixedBytes = OldFixedBytes + sizeof(long) + sizeof(uint) + sizeof(int);
+    // The fields in the order of Write, without the payload.
+    private const int FixedBytes = FrameFormat.GroupBytes + 1 + (7 * sizeof(long)) + (3 * sizeof(int));
 
-    public FrameRecord Kind => Message.Level < FeatureLevel.Operable ? FrameRecord.Snapshot : FrameRecord.SnapshotStep;
+    public FrameRecord Kind => FrameRecord.SnapshotStep;
 
     /// <summary>Restoring a replica must not delay clients. All bulk steps let other messages pass, so the steps stay in order.</summary>
     public bool YieldsToOthers => Message.IsBulk;
 
     public BufferSlice Payload => Message.Payload;
 
-    public int Bytes => (Message.Level < FeatureLevel.Operable ? OldFixedBytes : FixedBytes) + Payload.Length;
+    public int Bytes => FixedBytes + Payload.Length;
 
     public void Write(ref FrameWriter writer)
     {
@@ -29,41 +28,31 @@ internal sealed record PeerSnapshot(SnapshotMessage Message) : IPeerRecord, IRef
         writer.Long(Message.Point.Term.Value);
         writer.Long(Message.Point.NextOffset.Value);
         writer.Long(Message.Point.LogStartOffset.Value);
-        if (Message.Level >= FeatureLevel.Operable)
-        {
-            writer.Long(Message.Point.LogEnd.Value);
-            writer.Int((int)Message.Checksum);
-            writer.Int(Message.RawBytes);
-        }
-
+        writer.Long(Message.Point.LogEnd.Value);
+        writer.Int((int)Message.Checksum);
+        writer.Int(Message.RawBytes);
         writer.Int(Payload.Length);
         writer.Payload(Payload);
     }
 
     /// <summary>The payload is a retained part of the frame. Null when the record is damaged.</summary>
-    public static PeerSnapshot? Read(ref FrameReader reader, int level, NodeId from, ReceivedFrame frame, int position)
+    public static PeerSnapshot? Read(ref FrameReader reader, NodeId from, ReceivedFrame frame, int position)
     {
         SnapshotMessage message = new()
         {
             Group = reader.Group(),
             Part = (SnapshotPart)reader.Byte(),
-            Level = level,
             From = from,
             Transfer = reader.Long(),
             Offset = new KafkaOffset(reader.Long()),
             Point = new SnapshotPoint(
-                new LogIndex(reader.Long()), new Term(reader.Long()), new KafkaOffset(reader.Long()), new KafkaOffset(reader.Long())),
-        };
-        if (level >= FeatureLevel.Operable)
-        {
-            message = message with
+                new LogIndex(reader.Long()), new Term(reader.Long()), new KafkaOffset(reader.Long()), new KafkaOffset(reader.Long()))
             {
-                Point = message.Point with { LogEnd = new KafkaOffset(reader.Long()) },
-                Checksum = (uint)reader.Int(),
-                RawBytes = reader.Int(),
-            };
-        }
-
+                LogEnd = new KafkaOffset(reader.Long()),
+            },
+            Checksum = (uint)reader.Int(),
+            RawBytes = reader.Int(),
+        };
         int length = reader.Int();
         int at = position + reader.Position;
         reader.Take(length);

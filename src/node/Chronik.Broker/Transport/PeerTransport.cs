@@ -106,7 +106,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
                 ?? throw new PeerRejectedException("closed the connection without an answer: it is not a Chronik node, or it is stopping");
             if (answer.Text.Length > 0) throw new PeerRejectedException($"refuses the connection: {answer.Text}");
             PeerConnection connection = AddConnection(remoteAddress, endpoint, socket);
-            if (answer.ReadsBareFrames) _bare.Add(endpoint, connection.WriteBare);
+            _bare.Add(endpoint, connection.WriteBare);
             return connection;
         }
         catch (Exception e)
@@ -316,7 +316,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         {
             if (e is PeerRejectedException rejected)
             {
-                _rejectedPeers.Report(rejected.Node ?? endpoint, rejected.Message);
+                _rejectedPeers.Report(endpoint, rejected.Message);
                 // A node of an old release recognises this answer as another version, and logs that.
                 await new Greeting(HostPort(_self), "").SendAsync(socket)
                     .ContinueWith(_ => { }, TaskScheduler.Default).ConfigureAwait(false);

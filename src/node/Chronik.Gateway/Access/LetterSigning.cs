@@ -40,7 +40,7 @@ internal sealed class LetterSigning(AccessControl control, MetadataImage image, 
     /// <summary>The author to record for the new values; null if none is needed.</summary>
     private string? AuthorOf(string?[] values)
     {
-        if (image.Level < DeadLetterConfigs.AuthorKey.Since || !control.IsSubjectToAcls(client)) return null;
+        if (!control.IsSubjectToAcls(client)) return null;
 
         // Records are copied only if both configs are set, so no author is needed once either is removed. A leftover author would make the
         // group appear in the list of groups that have configs.

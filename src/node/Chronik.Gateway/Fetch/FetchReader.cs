@@ -187,9 +187,8 @@ internal sealed class FetchReader(FetchOperation operation)
     {
         FitnessReport fitness = Services.Node.Fitness;
         if (fitness.IsFit) return true;
-        if (fitness.Reason == UnfitReason.CutOff || !view.Leader.IsSome)
-            return Services.Settings.FollowerReads == FollowerReadPolicy.Unsafe && item.Offset < view.LastStableOffset;
-        return !Services.Node.HeedsFitness(view.Leader); // An older leader would send the consumer here again.
+        bool lacksLeader = fitness.Reason == UnfitReason.CutOff || !view.Leader.IsSome;
+        return lacksLeader && Services.Settings.FollowerReads == FollowerReadPolicy.Unsafe && item.Offset < view.LastStableOffset;
     }
 
     // Chronik.Journal up to 0.5 needs the real end without saying so. It reads only topics with a key index.
@@ -200,8 +199,7 @@ internal sealed class FetchReader(FetchOperation operation)
     // clients report the end only if those two offsets are equal.
     private void SetOffsets(FetchItem item, PartitionView view, FetchResponse.PartitionData data)
     {
-        bool showsJump = NeedsRealEnd(view) || !Services.Node.Metadata.HidesJumps();
-        long consumerOffset = showsJump ? long.MaxValue : item.Offset.Value; // MaxValue is clamped to the real ends.
+        long consumerOffset = NeedsRealEnd(view) ? long.MaxValue : item.Offset.Value; // MaxValue is clamped to the real ends.
         data.HighWatermark = Math.Clamp(consumerOffset, view.ShownEnd().Value, view.HighWatermark.Value);
         data.LastStableOffset = Math.Clamp(consumerOffset, view.ShownStableEnd().Value, view.LastStableOffset.Value);
         data.LogStartOffset = view.LogStartOffset.Value;

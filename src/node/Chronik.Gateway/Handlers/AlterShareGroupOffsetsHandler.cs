@@ -8,8 +8,7 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>AlterShareGroupOffsets: sets the start offsets of a share group without members.</summary>
 internal sealed class AlterShareGroupOffsetsHandler(GatewayServices services)
-    : GroupHandler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(
-        services, ApiKey.AlterShareGroupOffsets, FeatureLevel.NewGroupProtocols)
+    : GroupHandler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(services, ApiKey.AlterShareGroupOffsets)
 {
     protected override void Authorize(AlterShareGroupOffsetsRequest body, RequestAccess<AlterShareGroupOffsetsResponse> access)
     {

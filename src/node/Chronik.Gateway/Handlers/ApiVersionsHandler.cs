@@ -33,7 +33,6 @@ internal sealed class ApiVersionsHandler(GatewayServices services, ApiTable tabl
     // The values of the four features above.
     private const short NewestTransactions = 2;
     private const short NewestGroups = 1;
-    private const short FirstShares = 1;
     private const short NewestShares = 2; // With dead letters (KIP-1191).
     private const short NewestStreams = 1;
 
@@ -75,14 +74,10 @@ internal sealed class ApiVersionsHandler(GatewayServices services, ApiTable tabl
         response.FinalizedFeatures =
             [new() { Name = FeatureLevel.Name, MinVersionLevel = (short)metadata.Level, MaxVersionLevel = (short)metadata.Level }];
         response.FinalizedFeaturesEpoch = metadata.Level;
-        if (metadata.Level >= FeatureLevel.Transactions) AddFeature(TransactionVersion, NewestTransactions);
-        if (metadata.Level >= FeatureLevel.NewGroupProtocols)
-        {
-            AddFeature(GroupVersion, NewestGroups);
-            AddFeature(ShareVersion, metadata.Level >= FeatureLevel.RecordAware ? NewestShares : FirstShares);
-            AddFeature(StreamsVersion, NewestStreams);
-        }
-
+        AddFeature(TransactionVersion, NewestTransactions);
+        AddFeature(GroupVersion, NewestGroups);
+        AddFeature(ShareVersion, NewestShares);
+        AddFeature(StreamsVersion, NewestStreams);
         return response;
 
         void AddFeature(string name, short newest)

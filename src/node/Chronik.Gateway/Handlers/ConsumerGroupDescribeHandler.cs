@@ -10,7 +10,7 @@ namespace Chronik.Gateway.Handlers;
 /// <summary>ConsumerGroupDescribe: members, epochs and assignments of groups of the consumer protocol, from their coordinators.</summary>
 internal sealed class ConsumerGroupDescribeHandler(GatewayServices services)
     : GroupDescribeHandler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse, DescribedGroup>(
-        services, ApiKey.ConsumerGroupDescribe, FeatureLevel.NewGroupProtocols)
+        services, ApiKey.ConsumerGroupDescribe)
 {
     protected override List<string> GroupIdsOf(ConsumerGroupDescribeRequest body) => body.GroupIds;
 

@@ -11,8 +11,7 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>ConsumerGroupHeartbeat: a member joins or leaves a consumer group, or stays in it and gets its assignment (KIP-848).</summary>
 internal sealed class ConsumerGroupHeartbeatHandler(GatewayServices services)
-    : GroupHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
-        services, ApiKey.ConsumerGroupHeartbeat, FeatureLevel.NewGroupProtocols)
+    : GroupHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(services, ApiKey.ConsumerGroupHeartbeat)
 {
     protected override void Authorize(ConsumerGroupHeartbeatRequest body, RequestAccess<ConsumerGroupHeartbeatResponse> access)
     {

@@ -20,8 +20,6 @@ internal sealed class CreateDelegationTokenHandler(GatewayServices services)
         if (owner != client.Principal && !Services.Access.Allows(client, AclOperation.CreateTokens, AclResourceType.User, owner.Text))
             return Failure(KafkaError.DelegationTokenAuthorizationFailed);
 
-        // The controller checks this, too, unless it has an older version.
-        if (owner.Type != Principal.UserType) return Failure(KafkaError.InvalidPrincipalType);
         long now = NowMs;
 
         // Expired tokens are removed here, because only this request adds tokens to the metadata.

@@ -8,8 +8,7 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>DeleteShareGroupOffsets: makes a share group without members forget topics.</summary>
 internal sealed class DeleteShareGroupOffsetsHandler(GatewayServices services)
-    : GroupHandler<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(
-        services, ApiKey.DeleteShareGroupOffsets, FeatureLevel.NewGroupProtocols)
+    : GroupHandler<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(services, ApiKey.DeleteShareGroupOffsets)
 {
     protected override void Authorize(DeleteShareGroupOffsetsRequest body, RequestAccess<DeleteShareGroupOffsetsResponse> access)
     {

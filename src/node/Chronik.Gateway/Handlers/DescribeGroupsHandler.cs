@@ -26,8 +26,7 @@ internal sealed class DescribeGroupsHandler(GatewayServices services)
                 IncludeAuthorizedOperations = body.IncludeAuthorizedOperations,
                 IncludeRebalances = body.IncludeRebalances,
             };
-            DescribeGroupsResponse part = await AskCoordinatorAsync(group, forGroup, request).ConfigureAwait(false);
-            await answer.CountAsync(part.Write).ConfigureAwait(false);
+            DescribeGroupsResponse part = await AskCoordinatorAsync(group, forGroup, request, answer).ConfigureAwait(false);
             response.Groups.AddRange(part.Groups);
         }
 

@@ -9,8 +9,7 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>DescribeShareGroupOffsets: where share groups begin in each partition, and how many records are left.</summary>
 internal sealed class DescribeShareGroupOffsetsHandler(GatewayServices services)
-    : GroupHandler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(
-        services, ApiKey.DescribeShareGroupOffsets, FeatureLevel.NewGroupProtocols)
+    : GroupHandler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(services, ApiKey.DescribeShareGroupOffsets)
 {
     protected override void Authorize(
         DescribeShareGroupOffsetsRequest body, RequestAccess<DescribeShareGroupOffsetsResponse> access)
@@ -36,8 +35,7 @@ internal sealed class DescribeShareGroupOffsetsHandler(GatewayServices services)
         foreach (DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup group in body.Groups)
         {
             DescribeShareGroupOffsetsResponse part =
-                await AskCoordinatorAsync(group.GroupId, new() { Groups = [group] }, request).ConfigureAwait(false);
-            await answer.CountAsync(part.Write).ConfigureAwait(false);
+                await AskCoordinatorAsync(group.GroupId, new() { Groups = [group] }, request, answer).ConfigureAwait(false);
             response.Groups.AddRange(part.Groups);
         }
 

@@ -10,9 +10,8 @@ namespace Chronik.Gateway.Handlers;
 /// <summary>FindCoordinator: the coordinator of a group or transaction, from version 4 on of several (KIP-699).</summary>
 /// <remarks>
 /// Share groups are coordinated like all groups. Kafka's share coordinators, which have a key type of their own, do not exist here: each
-/// partition keeps the state of its share groups. Transactions exist only from level 3 on. Waiting does not help in both cases, so the
-/// answer is INVALID_REQUEST with the reason: the client fails at once instead of retrying until its timeout. librdkafka gives up only on
-/// an authorization error. It uses a version below 4, so these versions get such an error for transactions.
+/// partition keeps the state of its share groups. The answer for that type is INVALID_REQUEST with the reason, so that the client fails at
+/// once instead of retrying until its timeout.
 /// </remarks>
 internal sealed class FindCoordinatorHandler(GatewayServices services)
     : ApiHandler<FindCoordinatorRequest, FindCoordinatorResponse>(services, ApiKey.FindCoordinator)
@@ -71,12 +70,6 @@ internal sealed class FindCoordinatorHandler(GatewayServices services)
     {
         switch (type)
         {
-            case Transaction when Services.Node.Metadata.Level < FeatureLevel.Transactions:
-                KafkaError fatal = request.Version >= FirstVersionWithBatches
-                    ? KafkaError.InvalidRequest
-                    : KafkaError.TransactionalIdAuthorizationFailed;
-                string how = FeatureLevel.HowToReach(FeatureLevel.Transactions, Services.Node.Metadata.Level);
-                return Refused(key, fatal, $"transactions need {how}");
             case Share:
                 return Refused(
                     key, KafkaError.InvalidRequest, "there is no share coordinator: each partition keeps the state of its share groups");

@@ -36,8 +36,7 @@ internal abstract class GroupDescribeHandler<TRequest, TResponse, TGroup>(Gatewa
         LongAnswer answer = new(request);
         foreach (string groupId in GroupIdsOf(body))
         {
-            TResponse part = await AskCoordinatorAsync(groupId, RequestFor(groupId), request).ConfigureAwait(false);
-            await answer.CountAsync(part.Write).ConfigureAwait(false);
+            TResponse part = await AskCoordinatorAsync(groupId, RequestFor(groupId), request, answer).ConfigureAwait(false);
             foreach (TGroup group in GroupsOf(part))
             {
                 AddOperations(body, request, group);

@@ -7,8 +7,7 @@ using Chronik.Security;
 namespace Chronik.Gateway.Handlers;
 
 /// <summary>Serves an API that a group's coordinator answers (<see cref="GroupCoordinator.Ask"/>).</summary>
-/// <param name="level">The level that the cluster needs: an older coordinator would delete records that it does not know.</param>
-internal abstract class GroupHandler<TRequest, TResponse>(GatewayServices services, ApiKey key, int level = FeatureLevel.Oldest)
+internal abstract class GroupHandler<TRequest, TResponse>(GatewayServices services, ApiKey key)
     : ApiHandler<TRequest, TResponse>(services, key)
     where TRequest : class, IRequestMessage<TResponse>, IMessage<TRequest>
     where TResponse : class, IResponseMessage
@@ -25,10 +24,17 @@ internal abstract class GroupHandler<TRequest, TResponse>(GatewayServices servic
     /// <summary>Returns NOT_COORDINATOR when the coordinator is not on this node.</summary>
     protected async ValueTask<TResponse> AskCoordinatorAsync(string groupId, TRequest body, Request request)
     {
-        if (Services.Node.Metadata.Level < level) return Failure(body, request, KafkaError.UnsupportedVersion);
         IResponseMessage? response =
             await Services.Node.AskGroupCoordinatorAsync(groupId, body, request.Version, OriginOf(request)).ConfigureAwait(false);
         return (TResponse)(response ?? GroupResponses.Error(body, request.Version, KafkaError.NotCoordinator));
+    }
+
+    /// <summary>Asks for one part of a long answer, and counts it.</summary>
+    protected async ValueTask<TResponse> AskCoordinatorAsync(string groupId, TRequest body, Request request, LongAnswer answer)
+    {
+        TResponse part = await AskCoordinatorAsync(groupId, body, request).ConfigureAwait(false);
+        await answer.CountAsync(part.Write).ConfigureAwait(false);
+        return part;
     }
 
     protected virtual RequestOrigin OriginOf(Request request) => new(request.ClientId, request.Connection.ClientHost)

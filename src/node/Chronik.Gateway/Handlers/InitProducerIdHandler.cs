@@ -77,8 +77,6 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
 
     private async Task<InitProducerIdResponse> InitTransactionalAsync(InitProducerIdRequest body, Request request)
     {
-        // Clients give up on this error.
-        if (Services.Node.Metadata.Level < FeatureLevel.Transactions) return Refused(KafkaError.TransactionalIdAuthorizationFailed);
         if (body.TransactionalId!.Length == 0) return Refused(KafkaError.InvalidRequest);
         IResponseMessage? answer = await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, body, request.Version)
             .ConfigureAwait(false);

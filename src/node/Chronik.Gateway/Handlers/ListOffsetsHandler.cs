@@ -118,11 +118,7 @@ internal sealed class ListOffsetsHandler(GatewayServices services)
     }
 
     /// <summary>The end of the partition for a consumer. The "shown" ends leave out a jump until a record follows the jump.</summary>
-    private KafkaOffset EndOf(PartitionView view, bool readsCommitted)
-    {
-        if (Services.Node.Metadata.HidesJumps()) return readsCommitted ? view.ShownStableEnd() : view.ShownEnd();
-        return readsCommitted ? view.LastStableOffset : view.HighWatermark;
-    }
+    private static KafkaOffset EndOf(PartitionView view, bool readsCommitted) => readsCommitted ? view.ShownStableEnd() : view.ShownEnd();
 
     // At the log's end, the next batch will have the leader's own epoch.
     private static LeaderEpoch EpochAt(PartitionView view, KafkaOffset offset) =>

@@ -46,7 +46,8 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
     private async ValueTask<OffsetFetchResponse> AskCoordinatorsAsync(OffsetFetchRequest body, Request request)
     {
         LongAnswer size = new(request);
-        if (request.Version < FirstVersionWithGroups) return await AskAndCountAsync(body.GroupId, body).ConfigureAwait(false);
+        if (request.Version < FirstVersionWithGroups)
+            return await AskCoordinatorAsync(body.GroupId, body, request, size).ConfigureAwait(false);
         OffsetFetchResponse response = new();
         foreach (OffsetFetchRequest.OffsetFetchRequestGroup group in body.Groups)
         {
@@ -54,7 +55,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
                 ? ResolveIdsAndRemoveUnknown(group)
                 : [];
             OffsetFetchRequest forGroup = new() { Groups = [group], RequireStable = body.RequireStable };
-            OffsetFetchResponse answer = await AskAndCountAsync(group.GroupId, forGroup).ConfigureAwait(false);
+            OffsetFetchResponse answer = await AskCoordinatorAsync(group.GroupId, forGroup, request, size).ConfigureAwait(false);
             foreach (OffsetFetchResponse.OffsetFetchResponseGroup part in answer.Groups)
             {
                 if (request.Version >= FirstVersionWithTopicIds) FillIdsAndRemoveDeleted(part);
@@ -64,13 +65,6 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
         }
 
         return response;
-
-        async ValueTask<OffsetFetchResponse> AskAndCountAsync(string groupId, OffsetFetchRequest question)
-        {
-            OffsetFetchResponse answer = await AskCoordinatorAsync(groupId, question, request).ConfigureAwait(false);
-            await size.CountAsync(answer.Write).ConfigureAwait(false);
-            return answer;
-        }
     }
 
     private static void AuthorizeTopics(OffsetFetchRequest body, RequestAccess<OffsetFetchResponse> access)

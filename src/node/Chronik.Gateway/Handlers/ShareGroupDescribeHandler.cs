@@ -9,8 +9,7 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>ShareGroupDescribe: members and assignments of share groups, from their coordinators.</summary>
 internal sealed class ShareGroupDescribeHandler(GatewayServices services)
-    : GroupDescribeHandler<ShareGroupDescribeRequest, ShareGroupDescribeResponse, DescribedGroup>(
-        services, ApiKey.ShareGroupDescribe, FeatureLevel.NewGroupProtocols)
+    : GroupDescribeHandler<ShareGroupDescribeRequest, ShareGroupDescribeResponse, DescribedGroup>(services, ApiKey.ShareGroupDescribe)
 {
     protected override List<string> GroupIdsOf(ShareGroupDescribeRequest body) => body.GroupIds;
 

@@ -8,8 +8,7 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>ShareGroupHeartbeat: a member joins or leaves a share group, or stays in it and gets its assignment (KIP-932).</summary>
 internal sealed class ShareGroupHeartbeatHandler(GatewayServices services)
-    : GroupHandler<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(
-        services, ApiKey.ShareGroupHeartbeat, FeatureLevel.NewGroupProtocols)
+    : GroupHandler<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(services, ApiKey.ShareGroupHeartbeat)
 {
     protected override void Authorize(ShareGroupHeartbeatRequest body, RequestAccess<ShareGroupHeartbeatResponse> access)
     {

@@ -9,8 +9,7 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>StreamsGroupDescribe: topology, members and tasks of streams groups, from their coordinators (KIP-1071).</summary>
 internal sealed class StreamsGroupDescribeHandler(GatewayServices services)
-    : GroupDescribeHandler<StreamsGroupDescribeRequest, StreamsGroupDescribeResponse, DescribedGroup>(
-        services, ApiKey.StreamsGroupDescribe, FeatureLevel.NewGroupProtocols)
+    : GroupDescribeHandler<StreamsGroupDescribeRequest, StreamsGroupDescribeResponse, DescribedGroup>(services, ApiKey.StreamsGroupDescribe)
 {
     protected override List<string> GroupIdsOf(StreamsGroupDescribeRequest body) => body.GroupIds;
 

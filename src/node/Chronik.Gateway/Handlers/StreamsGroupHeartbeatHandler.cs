@@ -14,8 +14,7 @@ namespace Chronik.Gateway.Handlers;
 /// topics that the group misses, if the client may do that.
 /// </summary>
 internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
-    : GroupHandler<StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse>(
-        services, ApiKey.StreamsGroupHeartbeat, FeatureLevel.NewGroupProtocols)
+    : GroupHandler<StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse>(services, ApiKey.StreamsGroupHeartbeat)
 {
     private const sbyte MissingInternalTopics = 3;
 
@@ -31,14 +30,6 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
 
     protected override async ValueTask<StreamsGroupHeartbeatResponse> HandleAsync(StreamsGroupHeartbeatRequest body, Request request)
     {
-        int level = Services.Node.Metadata.Level;
-        if (body.InstanceId is not null && level < FeatureLevel.Recoverable)
-        {
-            // An older coordinator would forget the instance, and refuse the member.
-            string needs = $"A static member of a streams group needs {FeatureLevel.HowToReach(FeatureLevel.Recoverable, level)}";
-            return new() { ErrorCode = (short)KafkaError.InvalidRequest, ErrorMessage = needs, Status = [] };
-        }
-
         IEnumerable<string> topics = (body.Topology?.Subtopologies ?? []).SelectMany(TopicsOf);
         string? reason = topics.Select(RefusalOf).OfType<string>().FirstOrDefault();
         if (reason is not null)

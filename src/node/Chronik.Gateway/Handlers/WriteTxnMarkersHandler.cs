@@ -40,7 +40,6 @@ internal sealed class WriteTxnMarkersHandler(GatewayServices services)
 
     private async Task<KafkaError> WriteAsync(WriteTxnMarkersRequest.WritableTxnMarker marker, string topic, int index)
     {
-        if (Services.Node.Metadata.Level < FeatureLevel.Transactions) return KafkaError.UnsupportedVersion;
         if (marker.ProducerId < 0 || marker.ProducerEpoch < 0) return KafkaError.InvalidRequest;
         (_, KafkaError error) = Services.Node.FindLocalPartition(topic, index);
         return error != KafkaError.None

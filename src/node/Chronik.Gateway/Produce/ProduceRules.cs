@@ -58,7 +58,6 @@ internal struct ProduceRules(GatewayServices services, ProduceRequest body, Requ
     public readonly KafkaError CheckRequest()
     {
         if (access is { Refusal: not KafkaError.None }) return access.Refusal;
-        if (IsTransactional && services.Node.Metadata.Level < FeatureLevel.Transactions) return KafkaError.InvalidTxnState;
         return body.Acks is >= (short)RequiredAcks.All and <= (short)RequiredAcks.Leader ? KafkaError.None : KafkaError.InvalidRequiredAcks;
     }
 
@@ -135,7 +134,7 @@ internal struct ProduceRules(GatewayServices services, ProduceRequest body, Requ
         foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
         {
             TopicImage? image = access?.IsDenied(topic) == true ? null : topic.FindImage(services.Node, request.Version);
-            if (image is not null && ScheduleConfigs.SharesIds(services.Node.Metadata, image))
+            if (image is not null && ScheduleConfigs.SharesIds(image))
             {
                 _scheduleIds ??= new IdWrites(services, request, sink);
                 _scheduleIds.Prepare(slot, image, topic.PartitionData);

@@ -76,8 +76,7 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
     }
 
     private static bool IsOfRegistry(GatewayServices services, TopicImage topic) =>
-        SchemasTopic.IsOfRegistry(topic.Name, services.Node.Settings) && topic.Partitions.Length == 1
-        && services.Node.Metadata.Level >= FeatureLevel.RecordAware;
+        SchemasTopic.IsOfRegistry(topic.Name, services.Node.Settings) && topic.Partitions.Length == 1;
 
     private static TopicImage? FindTopicWithChecks(GatewayServices services, ProduceRequest.TopicProduceData topic, Request request)
     {

@@ -13,7 +13,7 @@ internal sealed record JobCounts(long Waiting, long Running, long Retrying, long
     /// <summary>True if some partitions are not counted. Each number then means "at least".</summary>
     public bool IsPartial { get; init; }
 
-    /// <summary>Null without a leader, and from Apache Kafka and older nodes, which do not count.</summary>
+    /// <summary>Null without a leader, and from Apache Kafka, which does not count.</summary>
     public static JobCounts? Of(DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition answer)
     {
         if (answer is not { ErrorCode: 0, Lag: >= 0, Running: >= 0 }) return null;

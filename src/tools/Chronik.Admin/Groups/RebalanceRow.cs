@@ -26,7 +26,7 @@ internal sealed record RebalanceRow(
             new RebalanceRow(one.TimeMs, one.Cause, one.MemberId, one.ClientId, one.ClientHost, one.Reason, one.Repeats, one.IsStorm)),
     ];
 
-    /// <summary>Adds the last rebalances. Kafka and older versions of Chronik tell none.</summary>
+    /// <summary>Adds the last rebalances. Kafka tells none.</summary>
     public static async Task<GroupDetails> AddToAsync(KafkaCluster cluster, GroupDetails group)
     {
         DescribeGroupsRequest request = new() { Groups = [group.Group], IncludeRebalances = true };

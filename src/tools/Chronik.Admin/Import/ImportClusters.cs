@@ -17,20 +17,15 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
 
     public CancellationToken Stop => Target.Stop;
 
-    /// <summary>True if the target's level has the settings in which an import notes its progress.</summary>
-    public bool TakesNotes { get; private set; }
-
     /// <exception cref="ClientException">The target cannot import from this source.</exception>
     public async Task RequireFitAsync()
     {
         if ((await Source.MetadataAsync([])).ClusterId == (await Target.MetadataAsync([])).ClusterId)
             throw new ClientException("--from names the cluster that gets the copy. Name Chronik with -b or --profile.");
         ClientConnection broker = await Target.AnyBrokerAsync();
-        TakesNotes = await ClusterLevel.IsAtLeastAsync(broker, FeatureLevel.ImportNotes);
-        if (TakesNotes) return;
         if (!await ClusterLevel.IsChronikAsync(broker))
             throw new ClientException($"{broker.Address} is not Chronik. Name Kafka with --from, and Chronik with -b or --profile.");
-        await ClusterLevel.RequireAsync(Target, FeatureLevel.Imports, "an import");
+        await ClusterLevel.RequireChronikAsync(broker, "An import");
     }
 
     /// <summary>The named topics; without names, all of the source but its internal ones. Some may have a refusal.</summary>

@@ -13,10 +13,9 @@ internal static class Backlogs
 
     /// <summary>
     /// Whether the brokers know the request DescribeWaiting; others would close the connection. ApiVersions does not list this request, so
-    /// the cluster's level decides.
+    /// the kind of the cluster decides.
     /// </summary>
-    public static async Task<bool> AreKnownAsync(KafkaCluster cluster) =>
-        await ClusterLevel.IsAtLeastAsync(await cluster.AnyBrokerAsync(), FeatureLevel.RecordAware);
+    public static async Task<bool> AreKnownAsync(KafkaCluster cluster) => await ClusterLevel.IsChronikAsync(await cluster.AnyBrokerAsync());
 
     /// <summary>
     /// Lists a topic's backlogs: the records of a partition that wait for delivery. A backlog holds the dead letters of a share group, or

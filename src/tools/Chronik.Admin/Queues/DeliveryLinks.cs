@@ -25,7 +25,7 @@ internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string>
     public static async Task<DeliveryLinks> ReadAsync(KafkaCluster cluster, ConfigResource[] sources, string[] created)
     {
         Dictionary<ConfigResource, string> targets = [];
-        if (!await ClusterLevel.IsAtLeastAsync(await cluster.AnyBrokerAsync(), FeatureLevel.RecordAware)) return new(targets, null);
+        if (!await Backlogs.AreKnownAsync(cluster)) return new(targets, null);
         (ConfigResource[] all, bool isHidden) = created.Length > 0 ? await ListAsync(cluster) : ([], false);
         string[] missing = [.. created.Where(name => !all.Contains(new ConfigResource(ConfigResourceKind.Topic, name)))];
         IEnumerable<ConfigResource> candidates = sources.Union(missing.Length > 0 ? all : []);

@@ -10,10 +10,10 @@ namespace Chronik.Admin;
 internal sealed record FailureReport(
     IReadOnlyList<BlockedDelivery> Blocked, IReadOnlyList<FailedRecords> Letters, int More, bool IsIncomplete)
 {
-    /// <summary>The groups that have recently dropped records; null from old versions.</summary>
+    /// <summary>The groups that have recently dropped records.</summary>
     public IReadOnlyList<DropWarning>? Dropped { get; init; }
 
-    /// <summary>All that the caller may see, also those of nodes and groups; the serious ones first. Null from old versions.</summary>
+    /// <summary>All that the caller may see, also those of nodes and groups; the serious ones first.</summary>
     public IReadOnlyList<Problem>? Problems { get; init; }
 
     /// <summary>Adds problems. A report without a list gets those of its queues, too.</summary>

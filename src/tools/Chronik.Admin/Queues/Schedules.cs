@@ -23,8 +23,7 @@ internal static class Schedules
     {
         await cluster.TopicAsync(topic);
         string refusal = $"{topic} has no {ScheduleConfigs.Target}, so no record waits in it.";
-        if (!await Backlogs.AreKnownAsync(cluster))
-            throw new ClientException($"{refusal} Schedules need a Chronik cluster of level {FeatureLevel.RecordAware} or higher.");
+        if (!await Backlogs.AreKnownAsync(cluster)) throw new ClientException($"{refusal} Only Chronik has schedules.");
         if (await HasTargetAsync(cluster, topic)) return;
         string[] schedules = [.. (await DeliveryLinks.ReadAllAsync(cluster)).Targets
             .Where(link => link.Value == topic && link.Key.Kind == ConfigResourceKind.Topic).Select(link => link.Key.Name)];

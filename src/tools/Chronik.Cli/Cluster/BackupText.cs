@@ -111,7 +111,7 @@ internal static class BackupText
         string Time(DateTimeOffset? time) => time is { } known ? LocalTime.Format(known.ToUnixTimeMilliseconds(), isForPeople) : "-";
     }
 
-    /// <summary>Null if there is nothing to say, as below level 7, which introduces restore points.</summary>
+    /// <summary>Null if there is nothing to say.</summary>
     private static string? Restorable(DateTimeOffset? time, string? heldBackBy)
     {
         if (time is not { } known) return heldBackBy is null ? null : $"the first restore point waits for {heldBackBy}";

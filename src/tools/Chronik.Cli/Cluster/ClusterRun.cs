@@ -35,8 +35,7 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
     {
         ClusterStatus status = await client.StatusAsync(stop);
         Task<TriedAddress[]> trying = AdvertisedAddresses.TryAsync(status, stop);
-        FailureReport failures =
-            status.Level < FeatureLevel.RecordAware ? new([], [], More: 0, IsIncomplete: false) : await client.FailuresAsync(stop);
+        FailureReport failures = await client.FailuresAsync(stop);
         TriedAddress[] tried = await trying;
         failures = failures.With(AdvertisedAddresses.ProblemsOf(tried));
         JsonNode json = JsonSerializer.SerializeToNode(status, ClusterJson.Default.ClusterStatus)!;
@@ -121,9 +120,6 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
     /// <param name="from">For a trial restore: the store to read, whose cluster may still run. Otherwise null.</param>
     public async Task<int> RestoreAsync(bool isForced, bool isLatest, bool isExact, string? from)
     {
-        // A node of an older version would ignore the option, and take the store for an ordinary restore.
-        if (isExact && (await client.StatusAsync(stop)).Level is < FeatureLevel.Demotable and var level)
-            throw new CommandException($"--exact needs a cluster of level {FeatureLevel.Demotable}, and this one has level {level}");
         string watching = !IsDry && !isForced && from is null ? ", and watching whether its cluster still runs" : "";
         RestoreAnswer answer = await AwaitStoreAsync(client.RestoreAsync(IsDry, isForced, isLatest, isExact, from, stop), watching);
         await ShowAsync(answer, ClusterJson.Default.RestoreAnswer, one => BackupText.OfCluster(one, isLatest));

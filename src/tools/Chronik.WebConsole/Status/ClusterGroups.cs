@@ -117,7 +117,7 @@ internal sealed class ClusterGroups
         GroupList?[] lists = await Task.WhenAll(nodes.Select(async id =>
             id == _node.Id ? await _own.AllAsync().ConfigureAwait(false) : await OfAsync(id).ConfigureAwait(false))).ConfigureAwait(false);
         GroupList[] answered = [.. lists.OfType<GroupList>()];
-        int coordinators = answered.Sum(list => list.Coordinators ?? offsets.Partitions.Length); // Old versions name no number.
+        int coordinators = answered.Sum(list => list.Coordinators);
         bool isComplete = answered.All(list => list.Groups.Count >= list.Total) && coordinators >= offsets.Partitions.Length;
 
         // While a coordinator's leadership transfers, two nodes may report its groups.
@@ -147,9 +147,8 @@ internal sealed class ClusterGroups
             if ((await _node.RequestAsync(id, request, RequestTimeout).ConfigureAwait(false)).Answer?.Groups is not { } list) return null;
             groups.AddRange(list.Groups);
 
-            // Groups come and go between two pages, so the total is the number received. A node of an older version (Coordinators is null)
-            // may leave groups out, so its own total is kept.
-            if (list.Next is null) return list with { Groups = groups, Total = list.Coordinators is null ? list.Total : groups.Count };
+            // Groups come and go between two pages, so the total is the number received.
+            if (list.Next is null) return list with { Groups = groups, Total = groups.Count };
             after = list.Next;
         }
     }

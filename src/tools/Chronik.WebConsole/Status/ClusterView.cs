@@ -109,9 +109,8 @@ internal sealed class ClusterView : IDisposable
             nodes,
             id => new NodeRequest { About = NodeRequest.Self, Newest = _samples.MissingSampleCount(id.Value) }).ConfigureAwait(false);
 
-        // Old versions send no clock (0). The time of their last sample stands in for it.
         foreach ((NodeId id, NodeAnswer? answer, _) in answers)
-            if (answer?.Self is { } self) _samples.AddSamples(id.Value, self.Clock > 0 ? self.Clock : self.Samples.End, self.Samples);
+            if (answer?.Self is { } self) _samples.AddSamples(id.Value, self.Clock, self.Samples);
         NodeReply peer = answers.FirstOrDefault(one => one.Node != _node.Id && one.Answer?.Self is not null);
         if (!_hasAskedForHistory && peer.Answer is not null)
         {

@@ -8,8 +8,8 @@ internal sealed record GroupList(int Total, IReadOnlyList<GroupReport> Groups)
     /// <summary>The last id, if more groups follow.</summary>
     public string? Next { get; init; }
 
-    /// <summary>How many coordinators have listed their groups; null from old versions.</summary>
-    public int? Coordinators { get; init; }
+    /// <summary>How many coordinators have listed their groups.</summary>
+    public int Coordinators { get; init; }
 }
 
 /// <param name="State">The state, such as Stable.</param>
@@ -22,10 +22,10 @@ internal sealed record GroupList(int Total, IReadOnlyList<GroupReport> Groups)
 internal sealed record GroupReport(
     string Id, string State, int? Members, int Coordinator, long? Lag, string? Worst, long WorstLag, int Partitions)
 {
-    /// <summary>classic, consumer, share or streams; null from old versions.</summary>
+    /// <summary>classic, consumer, share or streams.</summary>
     public string? Kind { get; init; }
 
-    /// <summary>The topics that the group reads; null from old versions.</summary>
+    /// <summary>The topics that the group reads.</summary>
     public IReadOnlyList<TopicLag>? Topics { get; init; }
 
     /// <summary>Null if unknown.</summary>
@@ -40,7 +40,7 @@ internal sealed record GroupReport(
     /// <summary>The next command; null if there is none but <c>chronik group describe</c>.</summary>
     public string? Command { get; init; }
 
-    /// <summary>How many rebalances the last 6 minutes had; null for none, and from old versions.</summary>
+    /// <summary>How many rebalances the last 6 minutes had; null for none.</summary>
     public int? RecentRebalances { get; init; }
 
     /// <summary>While the group rebalances again and again: the last change of the client that causes most of it.</summary>
@@ -73,13 +73,13 @@ internal sealed record GroupReport(
 /// <summary>A group's lag in one topic. The figures mean the same as those of the whole group.</summary>
 internal sealed record TopicLag(string Topic, long? Lag, int Worst, long WorstLag, int Partitions)
 {
-    /// <summary>Only between nodes: the few partitions by which the group is judged; null without lag, and from old versions.</summary>
+    /// <summary>Only between nodes: the few partitions by which the group is judged; null without lag.</summary>
     public IReadOnlyList<LagPlace>? Places { get; init; }
 
-    /// <summary>Only between nodes: a partition that the members cannot read; null for none, and from old versions.</summary>
+    /// <summary>Only between nodes: a partition that the members cannot read; null for none.</summary>
     public OfflinePartition? Offline { get; init; }
 
-    /// <summary>Only for a share group; null if unknown, and from old versions.</summary>
+    /// <summary>Only for a share group; null if unknown.</summary>
     public JobCounts? Jobs { get; init; }
 }
 

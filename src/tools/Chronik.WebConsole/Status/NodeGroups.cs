@@ -172,7 +172,7 @@ internal sealed class NodeGroups
     }
 
     /// <summary>
-    /// The figures of this node's replica, if it is in sync. They stand in when the leader has sent none, as with an older version.
+    /// The figures of this node's replica, if it is in sync. They stand in when the leader has sent none.
     /// </summary>
     private LogFigures? OfOwnReplica(TopicPartition name)
     {

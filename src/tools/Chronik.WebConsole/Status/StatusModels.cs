@@ -108,19 +108,19 @@ internal sealed record NodeReport
 
     public required long UptimeSeconds { get; init; }
 
-    /// <summary>The node's clock, in seconds since 1970; 0 from old versions, which do not send it.</summary>
+    /// <summary>The node's clock, in seconds since 1970.</summary>
     public long Clock { get; init; }
 
     /// <summary>Why the node does not serve clients, or refuses writes; null if it is well.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>The problem's <see cref="NodeProblem.Symptom"/>; null from old versions.</summary>
+    /// <summary>The problem's <see cref="NodeProblem.Symptom"/>.</summary>
     public string? Symptom { get; init; }
 
-    /// <summary>The address of the node's console; null from old versions, and if the system has chosen the port.</summary>
+    /// <summary>The address of the node's console; null if the system has chosen the port.</summary>
     public string? Console { get; init; }
 
-    /// <summary>Of the partitions that the node leads; null without an object store, and from old versions.</summary>
+    /// <summary>Of the partitions that the node leads; null without an object store.</summary>
     public BackupStatus? Backup { get; init; }
 
     public required string Directory { get; init; }
@@ -131,7 +131,6 @@ internal sealed record NodeReport
 
     public required long WalBytes { get; init; }
 
-    /// <summary>Null from old versions, which cannot compact.</summary>
     public CompactionNote? Compaction { get; init; }
 
     /// <summary>Days until the first certificate of the node's ports expires; null without TLS.</summary>

@@ -31,7 +31,7 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
     /// <summary>The executable for the next start.</summary>
     public string Program { get; set; } = Shell.Chronik;
 
-    /// <summary>Makes the node imitate the first version, which supports only level 1, from its next start on.</summary>
+    /// <summary>Makes the node imitate the last release, which lacks the newest level, from its next start on.</summary>
     public bool IsOld { get; set; }
 
     /// <summary>Libraries for LD_PRELOAD, separated by colons, from the next start on.</summary>

@@ -12,7 +12,7 @@ internal enum BarrierScope
     /// <summary>The records that can be copied now.</summary>
     StableRecords,
 
-    /// <summary>Records, positions, deletions and the metadata. Needs level 7.</summary>
+    /// <summary>Records, positions, deletions and the metadata.</summary>
     Everything,
 
     /// <summary>
@@ -45,12 +45,6 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
 
     /// <summary>If not null, the barrier waits only for these partitions, up to these offsets.</summary>
     public IReadOnlyDictionary<PartitionId, long>? Ends { get; init; }
-
-    /// <summary>True to make the leaders upload at once; false to wait for their regular uploads.</summary>
-    public bool Hurries { get; init; } = true;
-
-    /// <summary>True if records were deleted before the store got them.</summary>
-    public bool HasMissedRecords { get; private set; }
 
     /// <summary>The number of partitions that the barrier waits for, or has waited for.</summary>
     public int PartitionCount => _all.Count;
@@ -94,7 +88,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
         if (_pending.Count == 0) return true;
         TimeSpan waited = _node.Time.GetElapsedTime(_began);
         foreach (BarrierMark mark in _pending.Values) mark.HasLeader = false;
-        foreach (CopyDescribed copy in Ask(RequestForPending(), cancellation)) TakeAnswer(copy, waited);
+        foreach (CopyDescribed copy in replicas.DescribeCopies(RequestForPending(), cancellation)) TakeAnswer(copy, waited);
         if (scope == BarrierScope.BeforeStop) DropLeaderless();
         return _pending.Count == 0;
     }
@@ -119,15 +113,12 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
         return TimeSpan.FromTicks(Math.Clamp(ticks, shortest.Ticks, Math.Max(shortest.Ticks, longest.Ticks)));
     }
 
-    /// <summary>Below level 6, peers may not know the request, so only this node answers.</summary>
-    private IReadOnlyList<CopyDescribed> Ask(DescribeCopies request, CancellationToken cancellation) =>
-        _node.Level < FeatureLevel.Recoverable ? local.Answer(request).Copies : replicas.DescribeCopies(request, cancellation);
-
     /// <summary>Creates a mark for each partition. False while this node may not know of all topics.</summary>
     private bool TryCreateMarks(CancellationToken cancellation)
     {
-        bool asksController = Topics is null && scope != BarrierScope.BeforeStop && _node.Level >= FeatureLevel.Verifiable;
-        if (asksController) _metadataEnd ??= Ask(new([TopicId.ClusterMetadata.Value]), cancellation).Max(copy => (long?)copy.End);
+        bool asksController = Topics is null && scope != BarrierScope.BeforeStop;
+        if (asksController)
+            _metadataEnd ??= replicas.DescribeCopies(new([TopicId.ClusterMetadata.Value]), cancellation).Max(copy => (long?)copy.End);
         (MetadataImage image, KafkaOffset end) = _node.Metadata.Latest;
         bool hasCurrentMetadata = _metadataEnd is { } controllerEnd && end.Value >= controllerEnd;
         if (asksController && !hasCurrentMetadata) return false;
@@ -159,7 +150,6 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
         {
             if (marks.Key == TopicId.ClusterMetadata) continue;
             TopicImage? topic = image.TopicsById.GetValueOrDefault(marks.Key);
-            HasMissedRecords |= topic is null;
             bool needsRecords = topic is not null && IsCopied(image, topic);
             foreach (BarrierMark mark in marks)
             {
@@ -190,7 +180,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
 
         return new DescribeCopies([.. ends.Keys])
         {
-            Hurries = Hurries,
+            Hurries = true,
             Flushes = IncludesPositionsAndMetadata,
             Ends = ends,
             IncludesRestoring = true,
@@ -201,13 +191,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     {
         if (!_pending.TryGetValue(new PartitionId(new TopicId(copy.Topic), copy.Partition), out BarrierMark? mark)) return;
         if (copy.IsRestoring && mark.WantedEnd is not null) return; // Another leader has served the partition, so this answer is old.
-        if (mark.LastAnswer is { IsRestoring: false } last)
-        {
-            // The log's start has passed records that were wanted, and not yet copied at the previous answer.
-            HasMissedRecords |= copy.LogStart > last.CopiedTo && last.CopiedTo < mark.WantedEnd;
-            if (copy.CopiedTo > last.CopiedTo) AdvancedAt = _node.Time.GetTimestamp();
-        }
-
+        if (mark.LastAnswer is { IsRestoring: false } last && copy.CopiedTo > last.CopiedTo) AdvancedAt = _node.Time.GetTimestamp();
         mark.RecordAnswer(copy, waited);
         if (mark.Obstacle is not null) return;
         _pending.Remove(mark.Id);

@@ -71,8 +71,7 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
 
         LastAnswer = copy;
         HasLeader = true;
-        bool isOlderNode = copy is { StableEnd: null, IsRestoring: false }; // A node before level 7 does not report positions.
         // Stored positions that are younger than the barrier include every change from before the barrier was created.
-        _arePositionsStored |= copy.PositionsAge <= barrierAge.TotalSeconds || (isOlderNode && scope == BarrierScope.BeforeStop);
+        _arePositionsStored |= copy.PositionsAge <= barrierAge.TotalSeconds;
     }
 }

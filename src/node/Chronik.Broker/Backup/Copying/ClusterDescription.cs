@@ -31,7 +31,7 @@ internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoc
         return !awaitsRestore;
     }
 
-    /// <summary>Makes the store have the description of an image. Since level 7, it keeps deleted topics until they are released.</summary>
+    /// <summary>Makes the store have the description of an image. It keeps deleted topics until they are released.</summary>
     /// <param name="end">The end of the log from which the image was built.</param>
     /// <param name="released">The deleted topics that the <see cref="DeletionGate"/> has let through.</param>
     /// <param name="isCheck">True to test that the last object is still there, and intact.</param>
@@ -39,19 +39,12 @@ internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoc
     public WrittenDescription? Write(
         MetadataImage image, KafkaOffset end, IReadOnlySet<Guid> released, bool isCheck, CancellationToken cancellation)
     {
-        bool keepsDeleted = image.Level >= FeatureLevel.Verifiable;
-        StoredCluster cluster = Describe(image);
-        if (keepsDeleted) cluster = WithDeleted(cluster, _last?.Topics ?? ReadLatestTopics(cancellation), released);
+        StoredCluster cluster = WithDeleted(Describe(image), _last?.Topics ?? ReadLatestTopics(cancellation), released);
         byte[] bytes = StoredJson.ToBytes(cluster);
         bool isUnchanged = _last is not null && _last.Bytes.AsSpan().SequenceEqual(bytes);
         if (isUnchanged && (!isCheck || IsIntact(_last!, cancellation))) return _last;
-        string key = StoreKeys.Cluster(context.Ownership.Number, end);
-        if (keepsDeleted)
-        {
-            _writeCount++;
-            key = $"{key}-{StoreKeys.Format(epoch.Value)}-{StoreKeys.Format(_writeCount)}";
-        }
-
+        _writeCount++;
+        string key = $"{StoreKeys.Cluster(context.Ownership.Number, end)}-{StoreKeys.Format(epoch.Value)}-{StoreKeys.Format(_writeCount)}";
         // The store may get the object although the call fails. So its topics are remembered first, but with empty bytes:
         // the next call then sees a change, and writes again.
         _last = new WrittenDescription(key, [], cluster.Topics);
@@ -95,14 +88,14 @@ internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoc
     private StoredCluster Describe(MetadataImage image)
     {
         NodeContext node = context.Node;
-        StoredSettings? settings = image.Level < FeatureLevel.Recoverable ? null : new()
+        StoredSettings settings = new()
         {
             Records = [.. MetadataBackup.RecordsOf(image)],
             TopicDefaults = MetadataBackup.TopicDefaultsOf(image, node.Settings),
         };
         return new StoredCluster
         {
-            Format = StoredJson.FormatAt(image.Level),
+            Format = StoredJson.FormatWithJoins,
             ClusterId = image.ClusterId,
             // Rounding down and adding two steps leaves a margin of more than one step above the ids in use.
             NextProducerId = ((image.NextProducerId / ProducerIdStep) + 2) * ProducerIdStep,

@@ -19,13 +19,8 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
     private readonly DescriptionCleaner _cleaner = new(context, deletions, delay);
     private Term? _term; // Null unless this node is the controller.
 
-    /// <summary>Null unless this node is the controller at level 7, and has described the cluster in the store.</summary>
-    public PointPublisher? Points =>
-        _node.Level >= FeatureLevel.Verifiable && _term is { DescriptionKey: not null, Log.View.IsLeader: true } term
-            ? term.Points
-            : null;
-
-    private bool IsHeartbeatDue => _node.Level >= FeatureLevel.Recoverable && heartbeat.IsDue;
+    /// <summary>Null unless this node is the controller, and has described the cluster in the store.</summary>
+    public PointPublisher? Points => _term is { DescriptionKey: not null, Log.View.IsLeader: true } term ? term.Points : null;
 
     /// <summary>Follows changes of the controller, and queues deleted topics at the gate. Call it in each scan of the scheduler.</summary>
     public void Observe(DeletionGate gate)
@@ -59,14 +54,14 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
         bool isRecheckDue = term.CheckedFor != checkedSince;
         bool hasChanged = term.DescribedTo != end || term.DeletedTopics.Keys.Any(term.ReleasedTopics.Contains);
         bool isDescriptionDue = (isRecheckDue || hasChanged) && term.Description.CanDescribe(image);
-        if (!isDescriptionDue && !IsHeartbeatDue) return null;
+        if (!isDescriptionDue && !heartbeat.IsDue) return null;
         if (!term.HasPassedCheck) return new Job(cancellation => CheckOrCloseStore(term, cancellation));
         HashSet<Guid> released = [.. term.ReleasedTopics];
         return new Job(Write);
 
         JobResult Write(CancellationToken cancellation)
         {
-            if (IsHeartbeatDue) heartbeat.Write(term.View.Epoch, cancellation);
+            if (heartbeat.IsDue) heartbeat.Write(term.View.Epoch, cancellation);
             if (!isDescriptionDue) return JobResult.Done();
             WrittenDescription? written = term.Description.Write(image, end, released, isRecheckDue, cancellation);
             return JobResult.Done(() => TakeResult(written));
@@ -93,8 +88,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
     /// <summary>Closes the store for all nodes if the cluster was started from outdated data directories.</summary>
     private JobResult CheckOrCloseStore(Term term, CancellationToken cancellation)
     {
-        bool isOutdated = _node.Level >= FeatureLevel.Recoverable
-            && ControllerCheck.IsOutdated(context.Store, context.Ownership.Number, term.Log, term.View, cancellation);
+        bool isOutdated = ControllerCheck.IsOutdated(context.Store, context.Ownership.Number, term.Log, term.View, cancellation);
         if (!isOutdated) return JobResult.Done(() => term.HasPassedCheck = true);
         context.Ownership.CloseStore("it has a newer state of the cluster than the brokers", cancellation);
         return JobResult.Waits;

@@ -16,9 +16,8 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers, 
     private const int SmallObjectDivisor = 16; // An object is small if it has at most 1/16 of the full size.
 
     /// <summary>True if the log has dropped tombstones that the copy never got, as while copying was paused.</summary>
-    public static bool LacksTombstones(NodeContext node, PartitionView view)
+    public static bool LacksTombstones(PartitionView view)
     {
-        if (node.Level < FeatureLevel.Recoverable) return false;
         KafkaOffset copiedTo = view.CopyEnd();
         return copiedTo < view.Log.Cleaning.TombstonesTo && copiedTo < view.LastStableOffset;
     }
@@ -29,18 +28,18 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers, 
     /// </summary>
     public bool AwaitsUpload(Partition partition, PartitionView view, CopyState state)
     {
-        if (!view.Config.IsCopied || context.Node.Level < FeatureLevel.Recoverable) return false;
+        if (!view.Config.IsCopied) return false;
 
         // Only a rewrite stores the holes of erased records together with their marks. So it waits only if a deletion needs that.
         if (HasErased(partition, view) && !state.HasPendingDeletion(view)) return false;
         KafkaOffset copiedTo = view.CopyEnd();
-        return copiedTo < view.Log.Cleaning.ChangedTo && copiedTo < view.LastStableOffset && !LacksTombstones(context.Node, view);
+        return copiedTo < view.Log.Cleaning.ChangedTo && copiedTo < view.LastStableOffset && !LacksTombstones(view);
     }
 
     public bool IsDue(PartitionBackup backup, PartitionView view)
     {
-        if (!view.Config.IsCopied || context.Node.Level < FeatureLevel.Recoverable) return false;
-        return LacksTombstones(context.Node, view) || HasErased(backup.Partition, view) || backup.IsTooLarge(view);
+        if (!view.Config.IsCopied) return false;
+        return LacksTombstones(view) || HasErased(backup.Partition, view) || backup.IsTooLarge(view);
     }
 
     /// <summary>True if the copy has outgrown the log.</summary>
@@ -88,16 +87,13 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers, 
         };
     }
 
-    /// <summary>
-    /// The objects that an erasure may keep if they are unchanged. None below level 7, where an entry cannot say that an erasure is
-    /// complete without replacing an object.
-    /// </summary>
+    /// <summary>The objects that an erasure may keep if they are unchanged.</summary>
     private IEnumerable<RemoteRange> FindKeepable(StepInput input)
     {
         (Partition partition, PartitionView view, CopyState state) = input;
         bool isOnlyErasure =
-            HasErased(partition, view) && state.MissingRanges.IsEmpty && !LacksTombstones(context.Node, view) && !IsTooLarge(view);
-        if (!isOnlyErasure || context.Node.Level < FeatureLevel.Verifiable) return [];
+            HasErased(partition, view) && state.MissingRanges.IsEmpty && !LacksTombstones(view) && !IsTooLarge(view);
+        if (!isOnlyErasure) return [];
         long joinedUpToBytes = view.Remote.Listed.Count > ManyRanges ? context.Options.RangeBytes / SmallObjectDivisor : 0;
 
         // A restore that cuts transactions must see where the rewrite has ended, so the last object is new.

@@ -2,7 +2,7 @@ using Chronik.Broker.Controller;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>To /user/chronik/rpc: asks how far the partitions are copied that a node leads. Since level 6.</summary>
+/// <summary>To /user/chronik/rpc: asks how far the partitions are copied that a node leads.</summary>
 /// <param name="Topics">Topic ids. For the id of the metadata's log, the controller answers how far the description reaches.</param>
 internal sealed record DescribeCopies(IReadOnlyList<Guid> Topics) : IRpcMessage
 {
@@ -12,13 +12,13 @@ internal sealed record DescribeCopies(IReadOnlyList<Guid> Topics) : IRpcMessage
     /// <summary>True to copy the present records without waiting for the upload interval.</summary>
     public bool Hurries { get; init; }
 
-    /// <summary>True to hurry positions and deletions, too. A node before level 7 ignores it.</summary>
+    /// <summary>True to hurry positions and deletions, too.</summary>
     public bool Flushes { get; init; }
 
-    /// <summary>By topic and partition: only the records before this offset must hurry. A node before level 7 ignores it.</summary>
+    /// <summary>By topic and partition: only the records before this offset must hurry.</summary>
     public Dictionary<Guid, long[]>? Ends { get; init; }
 
-    /// <summary>True to get answers also from leaders that are restoring their partitions. A node before level 7 ignores it.</summary>
+    /// <summary>True to get answers also from leaders that are restoring their partitions.</summary>
     public bool IncludesRestoring { get; init; }
 
     /// <summary>True to look for missing objects now, in all topics.</summary>
@@ -30,7 +30,7 @@ internal sealed record DescribeCopies(IReadOnlyList<Guid> Topics) : IRpcMessage
 
 internal sealed record CopiesDescribed(IReadOnlyList<CopyDescribed> Copies) : IRpcMessage;
 
-/// <summary>One partition, as its leader sees it. The fields that may be null come only from nodes that know level 7.</summary>
+/// <summary>One partition, as its leader sees it. The fields that may be null are so for the metadata, and during a restore.</summary>
 /// <remarks>LogStart &lt;= LocalStart &lt;= End, and LogStart &lt;= CopiedTo &lt;= End.</remarks>
 /// <param name="CopiedTo">Where the ranges of the log end, or the log's start if that is later.</param>
 /// <param name="End">The high watermark.</param>
@@ -44,7 +44,7 @@ internal sealed record CopyDescribed(
     /// <summary>Where the first open transaction begins. Later records are copied only after it has ended.</summary>
     public long? StableEnd { get; init; }
 
-    /// <summary>The end of the last upload that the log has recorded. Null also from nodes that know no level above 7.</summary>
+    /// <summary>The end of the last upload that the log has recorded.</summary>
     public long? ListedTo { get; init; }
 
     /// <summary>Where a restore would begin.</summary>

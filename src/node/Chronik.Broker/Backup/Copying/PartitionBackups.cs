@@ -192,9 +192,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
         return described.End >= view.HighWatermark ? noLag : noLag with { Bytes = 1, Age = node.Time.GetElapsedTime(described.CurrentAt) };
     }
 
-    /// <summary>Below level 6, the store has no positions.</summary>
-    private TimeSpan? PositionsAgeOf(PartitionBackup? backup, PartitionView view) =>
-        node.Level < FeatureLevel.Recoverable ? TimeSpan.Zero : backup?.Positions.AgeOf(view, node.Time);
+    private TimeSpan? PositionsAgeOf(PartitionBackup? backup, PartitionView view) => backup?.Positions.AgeOf(view, node.Time);
 
     private PartitionBackup? Find(Partition partition, PartitionView view)
     {

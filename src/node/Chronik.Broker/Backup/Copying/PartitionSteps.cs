@@ -40,8 +40,7 @@ internal sealed class PartitionSteps
         // An earlier leader may have left erased records in old objects. Only this leader's first cleaning shows that.
         bool mayHaveOldObjects = !backup.State.IsStartKnown && view.HasCopy() && view.Remote.End > KafkaOffset.Zero;
         if (mayHaveOldObjects && view.Config.EraseMs is not null) backup.Partition.Erasure.ExpectDeletion(_context.Node.Time);
-        bool hasPositions = _context.Node.Level < FeatureLevel.Recoverable || backup.Positions.IsKnown;
-        if (hasPositions && (_context.Backups.IsWhole(backup.State, view) || !view.HasCopy())) backup.NoteWhole(now);
+        if (backup.Positions.IsKnown && (_context.Backups.IsWhole(backup.State, view) || !view.HasCopy())) backup.NoteWhole(now);
     }
 
     /// <summary>Null if nothing is due, or if the leadership has ended.</summary>
@@ -64,8 +63,8 @@ internal sealed class PartitionSteps
         if (!hasCopy && state.IsStartKnown) state = state.WithoutCopy();
         state = state.WithoutLostBefore(view.LogStartOffset);
         bool isStoreEmpty = state is { Phase: BackupPhase.Checked, HasFoundRanges: false, HasWritten: false };
-        // Below level 6 the store deletes at once. In the other cases, a deletion takes nothing away from a restore.
-        if (_context.Node.Level < FeatureLevel.Recoverable || !hasCopy || isStoreEmpty) state = state.WithStoredStart(view.LogStartOffset);
+        // In these cases, a deletion takes nothing away from a restore.
+        if (!hasCopy || isStoreEmpty) state = state.WithStoredStart(view.LogStartOffset);
         state = _join.WithPlan(backup.Partition, view, state);
         if (!ReferenceEquals(state, backup.State)) backup.Apply(_ => state);
     }
@@ -155,12 +154,11 @@ internal sealed class PartitionSteps
     {
         PartitionView view = input.View;
         RemoteRange range = input.State.MissingRanges[0];
-        JoinRepair? joins = input.State.Listing is { } listing ? new(_context.Node, view, listing) : null;
+        JoinRepair? joins = input.State.Listing is { } listing ? new(view, listing) : null;
         if (joins?.Plan(input.State.MissingRanges) is var (parts, sources)) return _join.Write(input, parts, sources, cancellation);
         if (_upload.TryRepair(input, range, cancellation)) return StepResult.Done(NoLongerMissing);
         if (view.Log.LogStartOffset != view.LocalStartOffset) return StepResult.Waits; // The next view shows the new deletion.
-        bool mayRewrite = _context.Node.Level >= FeatureLevel.Recoverable && view.IsLocal(range);
-        if (mayRewrite) return _rewrite.RunNextStep(input, cancellation);
+        if (view.IsLocal(range)) return _rewrite.RunNextStep(input, cancellation);
         return StepResult.Done(state => NoLongerMissing(state) with { LostRanges = state.LostRanges.Add(range) });
 
         CopyState NoLongerMissing(CopyState state) => state with { MissingRanges = state.MissingRanges.Remove(range) };

@@ -40,7 +40,6 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     /// <summary>Notes a change of the partition's positions.</summary>
     public void Observe(PartitionBackup backup, PartitionView view)
     {
-        if (_node.Level < FeatureLevel.Recoverable) return;
         PendingPositions positions = backup.Positions;
         long now = _node.Time.GetTimestamp();
         Update(positions, SourcesOf(backup.Partition.Id, view));

@@ -41,7 +41,7 @@ internal sealed class RangeUpload(BackupContext context, ObjectBuffers buffers)
     {
         using RangeWriter writer = new(context, buffers, input);
         if (writer.Read(input.View.CopyEnd(), input.View.LastStableOffset) is not { } range) return StepResult.Waits;
-        if (CopyRewrite.LacksTombstones(context.Node, input.View)) return StepResult.Waits; // Compaction has removed them during the read.
+        if (CopyRewrite.LacksTombstones(input.View)) return StepResult.Waits; // Compaction has removed them during the read.
         writer.Write(range, cancellation);
         return StepResult.Done(state => state with { UnconfirmedRange = range });
     }

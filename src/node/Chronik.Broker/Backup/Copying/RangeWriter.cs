@@ -137,7 +137,7 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
         // the DeletionGate has released.
         return new RemoteRange(first, next, _view.Epoch, input.State.Settled.Start, _length, maxTimestamp)
         {
-            TransactionsTo = context.Node.Level >= FeatureLevel.Verifiable ? transactionsTo : KafkaOffset.Zero,
+            TransactionsTo = transactionsTo,
         };
     }
 

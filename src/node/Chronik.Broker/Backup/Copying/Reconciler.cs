@@ -53,15 +53,10 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
         long began = _node.Time.GetTimestamp();
         PartitionObjects objects = PartitionObjects.List(_store, id, cancellation);
         (CopyListing listing, List<RemoteRange> missing) = CopyListing.Compare(objects, view.Remote);
-        bool hasNewList = false;
-        if (_node.Level >= FeatureLevel.Recoverable)
-        {
-            if (HaltIfStoreIsAhead(input, listing.Unlisted, cancellation) is { } halt) return halt;
-            hasNewList = UpdateRangeList(id, view, objects.Notes, cancellation);
-        }
-
+        if (HaltIfStoreIsAhead(input, listing.Unlisted, cancellation) is { } halt) return halt;
+        bool hasNewList = UpdateRangeList(id, view, objects.Notes, cancellation);
         if (missing.Count <= UnlistedMax) missing.RemoveAll(range => _store.Exists(StoreKeys.Range(id, range), cancellation));
-        JoinRepair joins = new(_node, view, listing);
+        JoinRepair joins = new(view, listing);
         ILookup<bool, RemoteRange> isRepairable =
             missing.ToLookup(range => view.Config.IsCopied && (view.IsLocal(range) || joins.FindSources(range) is not null));
         LogMissing(input.Partition, [.. isRepairable[true]], [.. isRepairable[false]]);

@@ -49,7 +49,7 @@ internal sealed class CleaningRun(BackupContext context, DeletionDelay delay, St
         bool mayKeepErased = KeepStandIns(unneeded);
         mayKeepErased |= unneeded.RemoveAll(range => !IsSettled(range)) > 0;
         bool isCopyGone = RangeCleaner.IsCopyTurnedOff(_view) && unneeded.Count == 0; // Such a copy needs no more deletion notes.
-        (List<string> keys, TimeSpan? wait) = delay.Applies && !isCopyGone
+        (List<string> keys, TimeSpan? wait) = !isCopyGone
             ? new KeptRanges(context.Store, context.Ownership, delay).FindDeletable(input, listing.Notes, unneeded, cancellation)
             : (unneeded.ConvertAll(range => StoreKeys.Range(input.Id, range)), null);
 
@@ -72,7 +72,7 @@ internal sealed class CleaningRun(BackupContext context, DeletionDelay delay, St
     private CopyListing WithNewNotes(CopyListing known)
     {
         bool hasWrittenNote = _state.Cleaning.Last?.Wait == TimeSpan.Zero; // Such a cleaning asks for the next one at once.
-        bool lacksStart = _state.StoredStart > KafkaOffset.Zero && delay.Applies
+        bool lacksStart = _state.StoredStart > KafkaOffset.Zero
             && !DeletionNote.Among(known.Notes, input.Id).Any(note => note.LogStart == _state.StoredStart);
         if (hasWrittenNote || lacksStart) ListAgain(DeletionNote.StartPrefix(input.Id));
         if (hasWrittenNote) ListAgain(DeletionNote.UnusedPrefix(input.Id));

@@ -23,9 +23,6 @@ internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, St
         return TimeSpan.FromTicks(Math.Clamp(most.Ticks, 0, options.KeepDeleted.Ticks));
     }
 
-    /// <summary>False while older programs may restore from the store. They would bring the kept records back.</summary>
-    public bool Applies => node.Level >= FeatureLevel.Recoverable;
-
     /// <summary>True while 'topic restore' reads a topic's objects. They stay until all partitions of the new topic serve.</summary>
     public bool IsBeingRestored(TopicId source, CancellationToken cancellation)
     {
@@ -56,7 +53,7 @@ internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, St
 
     private TimeSpan TimeLeftAfter(StoredObject written, TimeSpan keep, CancellationToken cancellation)
     {
-        if (!Applies || keep <= TimeSpan.Zero) return TimeSpan.Zero;
+        if (keep <= TimeSpan.Zero) return TimeSpan.Zero;
         if (heartbeat.ReadStoreTime(cancellation) is not { } now) return options.HeartbeatInterval;
         TimeSpan left = keep - (now - written.Written);
         // The store's time advances only with the next heartbeat.

@@ -9,7 +9,7 @@ namespace Chronik.Broker.Backup;
 /// Finds the records of missing objects on the other side of a join. A log that a take-over has set back may list parts that are joined and
 /// deleted. And a joined object may get lost while its parts are still there.
 /// </summary>
-internal sealed class JoinRepair(NodeContext node, PartitionView view, CopyListing listing)
+internal sealed class JoinRepair(PartitionView view, CopyListing listing)
 {
     private readonly Lazy<KafkaOffset> _rewrittenTo = new(view.RewrittenTo);
     private readonly Lazy<List<RemoteRange>> _joined = new(() => [.. listing.Sources.Where(range => range.IsJoined)]);
@@ -17,7 +17,7 @@ internal sealed class JoinRepair(NodeContext node, PartitionView view, CopyListi
     /// <summary>Unlisted objects with all records of a missing one; null if there are none.</summary>
     public List<RemoteRange>? FindSources(RemoteRange missing)
     {
-        if (node.Level < FeatureLevel.JoinedRanges || missing.First < _rewrittenTo.Value) return null;
+        if (missing.First < _rewrittenTo.Value) return null;
         IEnumerable<RemoteRange> candidates = missing.IsJoined ? listing.Sources : _joined.Value;
         return StandIns.Covering(missing, candidates.Where(missing.IsOfSameCluster));
     }

@@ -20,7 +20,7 @@ internal sealed class RangeJoin(BackupContext context, ObjectNumbers numbers)
     /// </summary>
     public CopyState WithPlan(Partition partition, PartitionView view, CopyState state)
     {
-        bool mayJoin = context.Node.Level >= FeatureLevel.JoinedRanges && view.Config.IsCopied && state.Phase == BackupPhase.Checked;
+        bool mayJoin = view.Config.IsCopied && state.Phase == BackupPhase.Checked;
         if (!mayJoin || state.UnconfirmedRange is { IsJoined: true }) return state;
         KafkaOffset limit = context.Backups.Points.Published.StableEndOf(partition.Id);
         if (limit == state.JoinsPlannedTo) return state;

@@ -46,8 +46,6 @@ internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, A
 
     public PointAnswer Answer(PointRequest request)
     {
-        // Below level 7, the names of this node's objects would not show their transactions.
-        if (node.Level < FeatureLevel.Verifiable) return new PointAnswer(node.Self, []);
         lock (_lock)
         {
             if (request.Step == PointStep.Poll) return AnswerPoll(request.News!);

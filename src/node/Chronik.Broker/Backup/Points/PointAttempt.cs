@@ -31,7 +31,6 @@ internal sealed class PointAttempt(
     private readonly Dictionary<PartitionId, NotedPartition> _ends = [];
     private Dictionary<PartitionId, NotedPartition> _firstAnswers = []; // From the step NotePositions.
     private readonly DateTimeOffset _time = context.Node.Time.GetUtcNow();
-    private readonly bool _notesCompactedFirst = context.Node.Level >= FeatureLevel.ExactRestores;
     private IReadOnlyCollection<NodeId>? _leaders; // Null for all nodes.
 
     public required TimeSpan HoldLimit { get; init; }
@@ -68,7 +67,7 @@ internal sealed class PointAttempt(
             Topics = _topics.Copied.ToDictionary(topic => topic.Id.Value, topic => PointTopics.PartitionsOf(topic).Select(Join).ToArray()),
             Uncopied = [.. _topics.Uncopied],
             Deleted = [.. described.Select(topic => topic.Id).Where(topic => !_topics.Exists(topic))],
-            HasCompactedFirst = _notesCompactedFirst,
+            HasCompactedFirst = true,
             LeftOut = obstacles.LeftOut.Count > 0 ? obstacles.LeftOut : null,
         };
 
@@ -107,7 +106,7 @@ internal sealed class PointAttempt(
     {
         long began = _node.Time.GetTimestamp();
         bool isNoted = TryHold(began) && TryNote(PointStep.NoteOffsets)
-            && (!_notesCompactedFirst || TryNote(PointStep.NoteCompacted)) && TryNote(PointStep.NoteEnds);
+            && TryNote(PointStep.NoteCompacted) && TryNote(PointStep.NoteEnds);
         bool hasLasted = obstacles.TryPass(PointStage.Release, Ask(PointStep.Release).Obstacles);
         if (_topics.PartitionsIn(PointStep.Hold).Any()) HoldDuration = _node.Time.GetElapsedTime(began);
         return isNoted && hasLasted;

@@ -121,7 +121,7 @@ internal sealed class PointPublisher(
             JobResult Ended(RestorePoint? point) => JobResult.Done(() =>
             {
                 _obstacle = obstacles.Failure;
-                if (context.Node.Level >= FeatureLevel.PartialPoints) _holdups.EndAttempt(obstacles);
+                _holdups.EndAttempt(obstacles);
                 NoteResult(point, attempt.HoldDuration, _time.GetElapsedTime(began));
             });
         }

@@ -16,11 +16,11 @@ internal enum PointStep
     NoteEnds = 4,
     Release = 5,
 
-    /// <summary>Comes between <see cref="NoteOffsets"/> and <see cref="NoteEnds"/>. Since level 8.</summary>
+    /// <summary>Comes between <see cref="NoteOffsets"/> and <see cref="NoteEnds"/>.</summary>
     NoteCompacted = 6,
 }
 
-/// <summary>From the controller to /user/chronik/rpc: a step towards a restore point. Since level 7.</summary>
+/// <summary>From the controller to /user/chronik/rpc: a step towards a restore point.</summary>
 internal sealed record PointRequest(PointStep Step, PointId Id) : IRpcMessage
 {
     /// <summary>For <see cref="PointStep.Poll"/>.</summary>

@@ -65,7 +65,6 @@ internal sealed class PointUpload(
         long copiedTo = CopiedToOf(mark);
         bool isStill = _progress.TryGetValue(mark.Id, out (long CopiedTo, long At) last) && last.CopiedTo == copiedTo;
         if (!isStill) _progress[mark.Id] = last = (copiedTo, _time.GetTimestamp());
-        if (context.Node.Level < FeatureLevel.PartialPoints) return false;
         TimeSpan waited = _time.GetElapsedTime(last.At);
         if (waited >= context.Options.MaxPointDelay) return true;
         return waited >= context.Options.UploadPatience && obstacles.StalledAt.TryGetValue($"{mark.Name}", out long at) && at == copiedTo;

@@ -18,10 +18,9 @@ internal sealed class PointWait(PartitionBackups backups, IReplicaCalls replicas
         _ => "the controller has not stored the restore point yet",
     };
 
-    /// <summary>Waits for a point that leaves nothing out. False if the caller gives up. Below level 7 there are no points.</summary>
+    /// <summary>Waits for a point that leaves nothing out. False if the caller gives up.</summary>
     public bool Await(Func<bool> keepsWaiting, CancellationToken cancellation)
     {
-        if (backups.Node.Level < FeatureLevel.Verifiable) return true;
         long requestedAt = _points.RequestPoint();
         while (true)
         {

@@ -42,14 +42,14 @@ internal sealed class PublishedPoint(NodeContext node, NodeNote? note)
     /// </summary>
     public bool MayCut(Partition partition, PartitionView view)
     {
-        if (!UsesPoints(view) || EndsOf(partition, view) is not { } ends) return false;
+        if (!view.Config.IsRemote || EndsOf(partition, view) is not { } ends) return false;
         if (partition.Name.Topic == TopicNames.ConsumerOffsets && view.HighWatermark.Value > ends.End) return true;
         return ends.StableEnd < ends.End || view.Remote.TransactionsTo.Value > ends.End;
     }
 
     /// <summary>True if a restore with --exact needs the objects from before a rewrite. A restore cannot cut inside one.</summary>
     public bool MayCutRewrite(Partition partition, PartitionView view) =>
-        node.Level >= FeatureLevel.ExactRestores && UsesPoints(view) && view.RewrittenTo().Value > EndsOf(partition, view)?.End;
+        view.Config.IsRemote && view.RewrittenTo().Value > EndsOf(partition, view)?.End;
 
     /// <summary>No restore cuts the partition before this offset; 0 if this node did not lead it at the point.</summary>
     public KafkaOffset StableEndOf(PartitionId id) => new(note?.Find(id)?.Point is { IsPaused: false } ends ? ends.StableEnd : 0);
@@ -82,8 +82,6 @@ internal sealed class PublishedPoint(NodeContext node, NodeNote? note)
         if (isRegularPointDue || gate.IsUrgent || (hasNewcomer && mayComeEarly)) IsOutdated = true;
     }
 
-    private bool UsesPoints(PartitionView view) => view.Config.IsRemote && node.Level >= FeatureLevel.Verifiable;
-
     /// <summary>
     /// The partition's offsets at the point. Null if copying was paused then and still is, because the store then gets no records to cut.
     /// </summary>
@@ -95,10 +93,10 @@ internal sealed class PublishedPoint(NodeContext node, NodeNote? note)
     }
 
     private bool HasNewRecords(Partition partition, PartitionView view) =>
-        UsesPoints(view) && EndsOf(partition, view) is { } ends && view.HighWatermark.Value > ends.End;
+        view.Config.IsRemote && EndsOf(partition, view) is { } ends && view.HighWatermark.Value > ends.End;
 
     private bool RestoreWouldLoseChanges(Partition partition, PartitionView view) =>
-        UsesPoints(view) && (MayCut(partition, view) || LacksPositions(partition, view));
+        view.Config.IsRemote && (MayCut(partition, view) || LacksPositions(partition, view));
 
     private bool LacksPositions(Partition partition, PartitionView view)
     {

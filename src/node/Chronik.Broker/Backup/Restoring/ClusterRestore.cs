@@ -184,33 +184,27 @@ public sealed class ClusterRestore
 
         RestorePlan plan = isOurs
             ? last.Owner.Restores!
-            : FitToCluster(new RestorePlanner(last.Store, last.Number, _options.Transfers, Stopping).PlanRestore(request.Target));
+            : WithLocalParts(new RestorePlanner(last.Store, last.Number, _options.Transfers, Stopping).PlanRestore(request.Target));
         RestoreResult dryRun = await SubmitAsync(plan, from: null, validateOnly: true).ConfigureAwait(false);
         if (request.IsDry) return isOurs ? dryRun.With(RepeatedRestore) : dryRun;
-        if (!isOurs) last.Replace(ownClusterId, _metadata.Image.Level, plan, Stopping);
+        if (!isOurs) last.Replace(ownClusterId, plan, Stopping);
 
         // The cluster may be lost again before its controller has published a restore point, so the first point is written here. The
         // restore's command raises NextProducerId, so a lower value shows that the command has not been applied yet.
-        bool needsFirstPoint = _metadata.Image.Level >= FeatureLevel.Verifiable && _metadata.Image.NextProducerId < plan.NextProducerId;
+        bool needsFirstPoint = _metadata.Image.NextProducerId < plan.NextProducerId;
         if (needsFirstPoint) RestorePoint.InitialFor(plan).Write(last.Store, isOurs ? last.Number : last.Next, Stopping);
         RestoreResult result = await SubmitAsync(plan, from: null, validateOnly: false).ConfigureAwait(false);
         return isOurs ? result.With(RepeatedRestore) : result;
     }
 
-    /// <summary>
-    /// Below level 6, an older program may continue the restore. That program can neither skip offsets nor leave records
-    /// only in the store, so the plan must ask for neither.
-    /// </summary>
-    private RestorePlan FitToCluster(RestorePlan plan) => _metadata.Image.Level < FeatureLevel.Recoverable
-        ? plan.MapPartitions((_, partition) => partition with { Skipped = null })
-        : plan.MapPartitions((topic, partition) => LocalPart.Choose(topic, partition, plan.Settings?.TopicDefaults, _metadata.Image.Level));
+    private static RestorePlan WithLocalParts(RestorePlan plan) =>
+        plan.MapPartitions((topic, partition) => LocalPart.Choose(topic, partition, plan.Settings?.TopicDefaults));
 
     /// <summary>The surviving node has the topics, so only the store changes its owner.</summary>
     private async Task<RestoreResult> FollowTakeOverAsync(RestoreRequest request, LastOwner last)
     {
-        NodeBackup.RequireLevel(_metadata.Image, "To copy after a take-over");
         await RequireOwnerStoppedAsync(request, last).ConfigureAwait(false);
-        if (!request.IsDry) last.ReplaceAfterTakeOver(_metadata.Image.ClusterId, _metadata.Image.Level, _options!.Transfers, Stopping);
+        if (!request.IsDry) last.ReplaceAfterTakeOver(_metadata.Image.ClusterId, _options!.Transfers, Stopping);
         return TakeOverResult(last.Owner.ClusterId, request.IsDry ? "would get" : "has");
     }
 
@@ -236,9 +230,6 @@ public sealed class ClusterRestore
 
     private async Task<RestoreResult> SubmitAsync(RestorePlan plan, string? from, bool validateOnly)
     {
-        IEnumerable<RemoteRange> ranges = plan.Topics.SelectMany(topic => topic.Partitions).SelectMany(partition => partition.Chosen());
-        if (ranges.Any(range => range.IsJoined))
-            NodeBackup.RequireLevel(_metadata.Image, "To restore joined objects", FeatureLevel.JoinedRanges);
         RestoreTopics command =
             new([.. plan.Topics.Select(topic => ToRestore(plan, topic, from))], plan.Epoch, plan.NextProducerId, validateOnly)
             {

@@ -25,15 +25,15 @@ internal sealed record LastOwner(IObjectStore Store, int Number, StoredOwner Own
     /// epochs and producer ids that this cluster uses.
     /// </summary>
     /// <exception cref="ObjectStoreException">Another cluster was faster.</exception>
-    public void Replace(string clusterId, int level, RestorePlan? plan, CancellationToken cancellation)
+    public void Replace(string clusterId, RestorePlan? plan, CancellationToken cancellation)
     {
-        int format = StoredJson.FormatAt(level);
-        if (new StoredOwner { Format = format, ClusterId = clusterId, Restores = plan }.TryWrite(Store, Next, cancellation)) return;
+        StoredOwner owner = new() { Format = StoredJson.FormatWithJoins, ClusterId = clusterId, Restores = plan };
+        if (owner.TryWrite(Store, Next, cancellation)) return;
         // After a take-over, a node and the operator may both write the object for the same cluster.
         if (plan is { IsTakeOver: true } && StoredOwner.Read(Store, Next, cancellation)?.ClusterId == clusterId) return;
         throw new ObjectStoreException($"another cluster has just taken {Store.Name}; nothing was done");
     }
 
-    public void ReplaceAfterTakeOver(string clusterId, int level, int requests, CancellationToken cancellation) =>
-        Replace(clusterId, level, new RestorePlanner(Store, Number, requests, cancellation).PlanTakeOver(), cancellation);
+    public void ReplaceAfterTakeOver(string clusterId, int requests, CancellationToken cancellation) =>
+        Replace(clusterId, new RestorePlanner(Store, Number, requests, cancellation).PlanTakeOver(), cancellation);
 }

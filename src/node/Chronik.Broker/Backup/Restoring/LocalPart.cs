@@ -11,9 +11,7 @@ namespace Chronik.Broker.Backup;
 internal static class LocalPart
 {
     /// <param name="defaults">The values of the configs that the topic does not set; null if they are unknown.</param>
-    /// <param name="level">The level of the cluster that restores.</param>
-    public static RestoredPartition Choose(
-        RestoredTopic topic, RestoredPartition plan, IReadOnlyDictionary<string, string>? defaults, int level)
+    public static RestoredPartition Choose(RestoredTopic topic, RestoredPartition plan, IReadOnlyDictionary<string, string>? defaults)
     {
         if (TopicNames.IsInternal(topic.Topic.Name)) return plan; // Coordinators read only the local log.
         (long retentionMs, long retentionBytes) = RemoteConfigs.LocalLimits(ConfigValueOf);
@@ -24,11 +22,10 @@ internal static class LocalPart
         long? localStart = null;
 
         // The last range is always downloaded: a cluster that still runs may replace its object.
-        foreach ((RemoteRange range, RemoteRange next) in ranges.Zip(ranges.Skip(1)))
+        foreach (RemoteRange range in ranges.SkipLast(1))
         {
             // A range stays only in the store if the restored log can reuse its object, and the local retention would delete it.
-            bool stopsAtGap = range.Next != next.First && level < FeatureLevel.TieredGaps;
-            if (stopsAtGap || range.IsRewritten || !plan.MayReference(range)) break;
+            if (range.IsRewritten || !plan.MayReference(range)) break;
             bytesLeft -= range.Bytes;
             bool isOld = retentionMs >= 0 && nowMs - range.MaxTimestamp > retentionMs;
             bool isSurplus = retentionBytes >= 0 && bytesLeft >= retentionBytes;

@@ -105,22 +105,20 @@ internal sealed class PartitionRestore(
     /// </summary>
     private void Complete(RemoteLog remote, int requests)
     {
-        bool passesGaps = _node.Level >= FeatureLevel.TieredGaps;
         IReadOnlyList<RemoteRange> ranges = [];
         KafkaOffset end = remote.End;
         if (remote.IsEmpty) (ranges, end) = objects.FindReferenced(requests);
         RemoteLogChange change = new() { ExpectedEnd = remote.End, End = end, Added = ranges, LogStart = _plan.Begin };
         if (_plan.LocalStart is not null && ranges.Count > 0)
         {
-            // Below level 8, replicas keep their hole if the ranges in its place have a gap. So the partition starts after the last gap.
-            KafkaOffset start = passesGaps ? ranges[0].First : RemoteRanges.StartWithoutGap([.. ranges.Where(_plan.StaysInStore)]);
+            KafkaOffset start = ranges[0].First;
             if (start > _plan.Begin) WarnOfLoss(_plan.Begin, start, "their objects have expired");
             TryChangeRemoteLog(start > _plan.Begin ? change with { LogStart = start } : change, published => !published.Remote.IsEmpty);
             return;
         }
 
         if (_plan.LocalStart is { } local)
-            change = change with { LocalStart = new KafkaOffset(Math.Min(local, end.Value)), PassesGaps = passesGaps };
+            change = change with { LocalStart = new KafkaOffset(Math.Min(local, end.Value)), PassesGaps = true };
         if (!TryChangeRemoteLog(WithPositions(change) with { CompletesRestore = true }, published => !published.IsRestoring)) return;
         PartitionView view = partition.PublishedView;
         context.Logger.Info("{0} is restored: offsets {1} to {2}", partition.Name, view.LogStartOffset, view.HighWatermark);
@@ -132,7 +130,6 @@ internal sealed class PartitionRestore(
     /// </summary>
     private RemoteLogChange WithPositions(RemoteLogChange change)
     {
-        if (_node.Level < FeatureLevel.Recoverable) return change;
         long end = _plan.End.Value;
         ScheduleCursor? cursor = CursorOf(_plan.Positions?.Schedule, end);
         return change with

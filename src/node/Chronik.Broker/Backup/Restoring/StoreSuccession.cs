@@ -14,7 +14,7 @@ internal sealed class StoreSuccession(NodeContext node, IObjectStore store, Obje
     private Watch? _watch;
     private volatile bool _hasGivenUp = !node.Storage.Identity.IsTakingOver;
 
-    public bool IsPossible => !_hasGivenUp && node.Level >= FeatureLevel.Recoverable;
+    public bool IsPossible => !_hasGivenUp;
 
     /// <summary>Call it regularly. True when it has taken the store.</summary>
     public bool TryTake(CancellationToken cancellation)
@@ -34,7 +34,7 @@ internal sealed class StoreSuccession(NodeContext node, IObjectStore store, Obje
         _watch = watch;
         if (_hasGivenUp) return false;
         if (node.Time.GetElapsedTime(watch.Since) < StoreHeartbeat.WatchedIntervals * options.HeartbeatInterval) return false;
-        last.ReplaceAfterTakeOver(node.Storage.Identity.ClusterId, node.Level, options.Transfers, cancellation);
+        last.ReplaceAfterTakeOver(node.Storage.Identity.ClusterId, options.Transfers, cancellation);
         return true;
     }
 

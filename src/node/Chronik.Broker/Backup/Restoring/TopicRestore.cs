@@ -68,7 +68,7 @@ internal sealed class TopicRestore(
         int epoch = topic.Partitions.Max(partition => partition.Epoch ?? 0) + RecoveryGaps.Epochs;
         SortedDictionary<string, string> defaults = MetadataBackup.TopicDefaultsOf(_node.Metadata.Image, _node.Settings);
         IEnumerable<RestoredPartition> cut = topic.Partitions.Select(ApplyCut);
-        topic = topic with { Partitions = [.. cut.Select(plan => LocalPart.Choose(topic, plan, defaults, _node.Level))] };
+        topic = topic with { Partitions = [.. cut.Select(plan => LocalPart.Choose(topic, plan, defaults))] };
         notes.Add($"{TopicConfigs.RetentionMs} and {TopicConfigs.RetentionBytes} are -1 until you set them", request.NewName);
         if (topic.Partitions.Any(partition => partition.Cut is not null && IsCompactedBeyond(partition)))
             notes.Add("The copy was compacted after that point, so keys that were written again are missing", request.NewName);

@@ -155,7 +155,7 @@ internal sealed class Compactor : IDisposable
         foreach (Partition partition in _partitions.All)
         {
             if (partition.PublishedView is not { Failure: null, IsRecovering: false, Config: { IsCompacted: true } config } view) continue;
-            if (TopicNames.IsInternal(partition.Name.Topic) || _node.Level < FeatureLevel.Compacting) continue;
+            if (TopicNames.IsInternal(partition.Name.Topic)) continue;
             long nowMs = _node.NowMs;
             CleaningNeed need = view.Log.NeedForCleaning(new CleaningTerms
             {

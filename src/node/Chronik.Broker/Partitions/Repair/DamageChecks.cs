@@ -46,10 +46,9 @@ internal sealed class DamageChecks(NodeContext node, ILoggingAdapter logger)
 {
     private readonly ReadRetries _retries = new(node.Time, logger);
 
-    /// <summary>Asks a leader. False if it does not answer. A leader of an older version cannot tell, and is trusted.</summary>
+    /// <summary>Asks a leader. False if it does not answer.</summary>
     public static async Task<bool> AskLeaderAsync(NodeRpcClient rpc, NodeId leader, PartitionId id) =>
-        rpc.IsTooOld(leader, FeatureLevel.Demotable)
-        || await rpc.AskAsync(leader, new CanRepair(id.Topic, id.Partition)).ConfigureAwait(false) is RepairAnswer { IsIntact: true };
+        await rpc.AskAsync(leader, new CanRepair(id.Topic, id.Partition)).ConfigureAwait(false) is RepairAnswer { IsIntact: true };
 
     /// <param name="leader">The leader to ask if the damage remains; none if the replica must stay anyway.</param>
     public async Task<DamageVerdict> RunAsync(Partition replica, NodeId leader)

@@ -100,10 +100,10 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Returns whether the metadata can record the update and do not have it yet.</summary>
+    /// <summary>Returns whether the metadata lack the update.</summary>
     private bool NeedsRecording(IsrUpdate update)
     {
-        if (_node.Level < FeatureLevel.Operable || _node.Metadata.Image.Find(update.Group) is not { } partition) return false;
+        if (_node.Metadata.Image.Find(update.Group) is not { } partition) return false;
         if (update.Epoch.Value < partition.IsrEpoch.Value) return false;
         if (update.IsClaim && update.Epoch.Value > partition.IsrEpoch.Value) return true;
         return !partition.Replicas.Where(replica => update.Isr.Contains(replica)).SequenceEqual(partition.Isr);

@@ -29,11 +29,10 @@ internal static class ExactTime
     public static bool IsWorthWriting(ImportTopic topic, long atMs) =>
         atMs - Of(topic) > Math.Min(StoredOf(topic).RetentionMs, RetentionOf(topic)) / RenewedPart;
 
-    /// <summary>Does nothing if the cluster's level or the user's permissions forbid it. Then the copy is compared each time.</summary>
+    /// <summary>Does nothing if the user's permissions forbid it. Then the copy is compared each time.</summary>
     /// <param name="atMs">Null removes the time.</param>
     public static async Task TryWriteAsync(ImportClusters clusters, ImportTopic topic, long? atMs)
     {
-        if (!clusters.TakesNotes) return;
         try
         {
             string? value = atMs is null ? null : $"{atMs},{RetentionOf(topic)}";

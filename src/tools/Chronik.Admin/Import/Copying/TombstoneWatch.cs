@@ -8,7 +8,6 @@ internal sealed class TombstoneWatch(ImportClusters clusters, Action<string> not
     /// <param name="copies">Of all topics.</param>
     public async Task UpdateAsync(IEnumerable<ImportTopic> topics, IEnumerable<PartitionCopy> copies)
     {
-        if (!clusters.TakesNotes) return;
         ILookup<string, PartitionCopy> byTopic = copies.ToLookup(copy => copy.Name.Topic);
         foreach (ImportTopic topic in topics.Where(one => one is { IsImporting: true, IsCompacted: true, Original: not null }))
         {

@@ -28,7 +28,7 @@ internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<str
             await CopiedValidation.ReadAsync(clusters, topics, settings.Values.SelectMany(CopiedSettings.Translate));
         IEnumerable<ImportTopic> described = missing.Where(topic => settings.ContainsKey(topic.Name));
         NewCopy[] copies = [.. described.Select(topic => Of(topic, settings[topic.Name], options, brokers, validation))];
-        return clusters.TakesNotes ? Array.ConvertAll(copies, copy => copy.AboveSourceEpochs()) : copies;
+        return Array.ConvertAll(copies, copy => copy.AboveSourceEpochs());
     }
 
     public static NewCopy Of(

@@ -84,7 +84,6 @@ internal sealed class ImportFinish(ImportClusters clusters, TimeSpan quiet, Veri
     /// <summary>Without the ends, <c>import status</c> falls back on the source's last records.</summary>
     private IEnumerable<(string Name, string? Value)> NotesOf(ImportStatus topic)
     {
-        if (!clusters.TakesNotes) yield break;
         yield return (ImportConfigs.ExactAt, null);
         string ends = string.Join(',', topic.Partitions.Select(copy => copy.SourceEnd));
         if (ends.Length <= SettingLengthMax) yield return (ImportConfigs.Ends, ends);

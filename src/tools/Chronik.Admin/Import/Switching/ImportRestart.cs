@@ -15,7 +15,6 @@ internal sealed class ImportRestart(ImportClusters clusters, string name, Action
     /// <exception cref="ClientException">The topic is no unfinished copy of this source, or a group needs attention first.</exception>
     public async Task<IReadOnlyList<GroupPosition>> RunAsync()
     {
-        await ClusterLevel.RequireAsync(clusters.Target, FeatureLevel.ImportRestarts, "a restart of an import");
         ImportTopic topic = (await clusters.DescribeAsync([name]))[0];
         RequireUnfinishedCopy(topic);
         IReadOnlyList<GroupPosition> positions = await ListPositionsAsync();

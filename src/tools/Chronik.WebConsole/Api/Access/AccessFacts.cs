@@ -8,17 +8,6 @@ namespace Chronik.WebConsole;
 /// <summary>The checks, facts and warnings that the routes for users, ACLs and quotas share.</summary>
 internal static class AccessFacts
 {
-    /// <summary>Refuses a change of users or ACLs as a broker would. A dry run of such a change asks no broker.</summary>
-    /// <param name="subject">Begins the message about a level that is too low.</param>
-    public static void RequireAlter(ApiCall call, string subject)
-    {
-        call.Require(AclOperation.Alter, AclResource.Cluster);
-        int level = call.Metadata.Level;
-        if (level >= FeatureLevel.Secured) return;
-        string reason = $"{subject} needs {FeatureLevel.HowToReach(FeatureLevel.Secured, level)}";
-        throw new ApiException(StatusCodes.Status409Conflict, reason, KafkaError.UnsupportedVersion);
-    }
-
     /// <summary>Decides as this node does with chronik.kafka.acls = on.</summary>
     public static Authorizer AuthorizerOf(ApiCall call) => new(call.Api.Host.Access.SuperUsers, call.Api.Host.Access.AllowsUnprotected);
 

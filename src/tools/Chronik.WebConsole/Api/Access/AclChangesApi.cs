@@ -45,7 +45,7 @@ internal static class AclChangesApi
     /// <summary>Kafka's requests for ACLs have no dry run. So the console refuses what the broker would refuse.</summary>
     private static void RequireAcls(ApiCall call)
     {
-        AccessFacts.RequireAlter(call, "An ACL");
+        call.Require(AclOperation.Alter, AclResource.Cluster);
         if (call.Api.Host.Access.Mode != AccessMode.Off) return;
         throw new ApiException(
             StatusCodes.Status409Conflict, "ACLs are off, so they cannot be changed. Start the nodes with chronik.kafka.acls = on, or log.",

@@ -10,8 +10,6 @@ namespace Chronik.WebConsole;
 /// <summary>Creates and deletes users, replaces their passwords, and says what each change does.</summary>
 internal static class UserChangesApi
 {
-    private const string Subject = "A user with a password";
-
     public static async Task<Change> CreateAsync(ApiCall call, UserPassword request)
     {
         string user = Admit(call, request);
@@ -37,7 +35,7 @@ internal static class UserChangesApi
 
     public static async Task<Change> DeleteAsync(ApiCall call)
     {
-        AccessFacts.RequireAlter(call, Subject);
+        call.Require(AclOperation.Alter, AclResource.Cluster);
         string user = Existing(call, AclSets.NameOf(call.RequiredText("name")));
         Change change = new($"Delete the user {user}. It can no longer log in.", call.CommandAbout(["user", "delete"], user, []))
         {
@@ -50,7 +48,7 @@ internal static class UserChangesApi
     /// <summary>Checks a request with a password, and returns the user's name.</summary>
     private static string Admit(ApiCall call, UserPassword request)
     {
-        AccessFacts.RequireAlter(call, Subject);
+        call.Require(AclOperation.Alter, AclResource.Cluster);
         if (ConsolePasswords.RefusalOf(call.Context, call.Api.Host.Endpoints) is { } refusal)
             throw new ApiException(StatusCodes.Status403Forbidden, refusal, KafkaError.PolicyViolation);
         bool hasPassword = request.Password is null ? call.IsDry : request.Password.Length > 0;

@@ -17,8 +17,7 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
     public RegistryImage Image => image;
 
     /// <summary>True if the cluster has schemas, whichever registry has written them.</summary>
-    private static bool ClusterHasSchemas(ApiCall call) =>
-        call.Metadata.Level >= FeatureLevel.RecordAware && call.Metadata.Topics.ContainsKey(TopicNames.Schemas);
+    private static bool ClusterHasSchemas(ApiCall call) => call.Metadata.Topics.ContainsKey(TopicNames.Schemas);
 
     /// <exception cref="RegistryException">The schemas cannot be read.</exception>
     public static async Task<CallerSchemas> OfAsync(ApiCall call)

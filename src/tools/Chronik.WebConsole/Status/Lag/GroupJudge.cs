@@ -48,7 +48,7 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
         _ended = _ended.Next([.. held], NowMs);
     }
 
-    /// <summary>The worst verdict, from the records that are loaded. Null without lag or trouble, and for nodes of old versions.</summary>
+    /// <summary>The worst verdict, from the records that are loaded. Null without lag or trouble.</summary>
     /// <param name="sees">Whether the caller may describe a transactional id or the cluster.</param>
     public LagVerdict? VerdictOf(GroupReport group, Holds holds, Func<AclResourceType, string, bool> sees)
     {

@@ -10,7 +10,6 @@ namespace Chronik.WebConsole;
 /// <param name="Producers">The producers whose transactions to describe.</param>
 internal sealed record HoldsRequest(string About, IReadOnlyList<ReadPosition> Positions, IReadOnlyList<long> Producers);
 
-/// <summary>All parts are null from old versions.</summary>
 /// <param name="Holders">For each position: the result of <see cref="UnreadRecords.HoldersOf"/>.</param>
 /// <param name="Throttled">The clients whose fetches a quota pauses on this node.</param>
 internal sealed record HoldsAnswer(

@@ -26,7 +26,7 @@ internal enum LagCondition
 /// <param name="Rate">Records a second, up to the last advance; null if unknown.</param>
 internal sealed record LagPlace(int Partition, long Offset, long Lag, long StillMs, long WatchedMs, double? Rate)
 {
-    /// <summary>The client that reads the partition, or one of those that share it; null for none, and from old versions.</summary>
+    /// <summary>The client that reads the partition, or one of those that share it; null for none.</summary>
     public ClientName? Reader { get; init; }
 
     /// <summary>How many partitions that member reads.</summary>

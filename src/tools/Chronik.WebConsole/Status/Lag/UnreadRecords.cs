@@ -20,7 +20,7 @@ internal sealed record UnreadRecord(long? Timestamp, long End);
 
 internal sealed record UnreadRequest(string About, IReadOnlyList<ReadPosition> Positions);
 
-/// <param name="Unread">One for each position; null from old versions.</param>
+/// <param name="Unread">One for each position.</param>
 internal sealed record UnreadAnswer(IReadOnlyList<UnreadRecord?>? Unread);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
