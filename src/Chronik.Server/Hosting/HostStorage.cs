@@ -26,6 +26,7 @@ internal static class HostStorage
                 string? old = storage.Identity.Predecessor;
                 string taken = storage.Identity.ClusterId;
                 log.LogLine(LogLevel.Warning, $"this node takes over cluster {old}, as cluster {taken}");
+                if (storage.Identity.NeedsMigration) log.LogLine(LogLevel.Information, storage.Owner.Migrate());
 
                 // Each step reads the writes of the step before, so the storage is opened again in between.
                 using (storage) TakeOverWrites.KeepFilled(storage);

@@ -40,6 +40,7 @@ internal sealed class NodeParts : IDisposable
     private readonly SchemaLog _schemaLog;
     private readonly SyncCheck _sync;
     private readonly FitnessMonitor _fitness;
+    private readonly MetadataImage? _unmigrated; // The stored metadata, if the data directory needs a migration.
 
     public NodeParts(
         ActorSystem system, NodeStorage storage, BufferPool buffers, TimeProvider time, string dataDirectory, ChronikNodeOptions options)
@@ -47,9 +48,7 @@ internal sealed class NodeParts : IDisposable
         _storage = storage;
         _dataDirectory = dataDirectory;
         Settings = options.Settings;
-        // These nodes share their cluster with no other. The rest ask their peers first: see Migration.
-        if (storage.Identity.NeedsMigration && (options.Cluster is null || storage.Identity.IsTakingOver))
-            Logging.GetLogger(system, typeof(ChronikNode)).Info("{0}", storage.Owner.Migrate());
+        if (storage.Identity.NeedsMigration) _unmigrated = MetadataLog.StoredImage(storage);
         NodeIdentity identity = storage.Identity;
         LivenessOptions liveness = new(options.ElectionTimeout);
         Ticker ticker = new(time, liveness);
@@ -151,6 +150,9 @@ internal sealed class NodeParts : IDisposable
             Node, Locator, FitnessLimits.For(options.ElectionTimeout), Logging.GetLogger(system, typeof(FitnessMonitor)));
         Published.Changed += Readiness.OnMetadataChanged;
         peers.Leaders.Changed += Readiness.OnReplicaSettled;
+        if (_unmigrated is null || options.Cluster is not null) return; // In a cluster, bootstrap migrates.
+        if (Migration.RefuseAlone(_unmigrated, identity) is { } refusal) Refuse(refusal);
+        else Logging.GetLogger(system, typeof(ChronikNode)).Info("{0}", storage.Owner.Migrate());
     }
 
     public NodeContext Node { get; }
@@ -285,17 +287,12 @@ internal sealed class NodeParts : IDisposable
         Discovers = cluster.Discovers,
         HasFixedPort = cluster.HasFixedPort,
         Protocol = _registration.Protocol,
-        Stored = StoredMembers(SelfOf(system, cluster)),
+        Stored = ClusterMembers.Of(
+            _unmigrated is null ? MetadataLog.StoredBrokers(_storage) : (_unmigrated, KafkaOffset.Unknown), SelfOf(system, cluster)),
+        LastLive = _unmigrated is null ? [] : Migration.LastLiveIn(_unmigrated, _storage.Identity),
         Left = Leave,
         IsLed = () => Locator.LeaderOf(PartitionId.Metadata).IsSome,
     };
-
-    private ClusterMembers StoredMembers(Address self)
-    {
-        if (!_storage.Identity.NeedsMigration) return ClusterMembers.Of(MetadataLog.StoredBrokers(_storage), self);
-        IEnumerable<BrokerImage> brokers = MetadataLog.StoredImage(_storage).Brokers.Values;
-        return ClusterMembers.Of(brokers.Where(broker => broker is { IsLive: true, IsStandby: false }), KafkaOffset.Unknown, self);
-    }
 
     /// <summary>The addresses for clients, and the one for other nodes.</summary>
     private static ImmutableArray<BrokerEndpoint> EndpointsOf(ActorSystem system, ChronikNodeOptions options) =>

@@ -35,6 +35,8 @@ internal sealed class BootstrapWorld : IAsyncDisposable
     /// <summary>The ids of the brokers that the metadata on each disk list. For nodes started from now on.</summary>
     public int[] StoredBrokers { get; set; } = [];
 
+    public int[] Standbys { get; set; } = [];
+
     public static Address AddressOf(int port) => new("akka.tcp", "chronik", "127.0.0.1", port);
 
     /// <summary>Starts a node, maybe on an earlier disk. It knows no other node at first.</summary>
@@ -58,6 +60,7 @@ internal sealed class BootstrapWorld : IAsyncDisposable
             GreetInterval = TimeSpan.FromMilliseconds(20),
             SilenceTimeout = SilenceTimeout,
             Stored = new ClusterMembers(KafkaOffset.Unknown, [.. StoredBrokers.Select(MemberOf)]),
+            LastLive = [.. StoredBrokers.Except(Standbys).Select(broker => new NodeId(broker))],
             IsLed = () => HaveControllers,
         };
         IActorRef partitions = _system.ActorOf(Props.Create(() => new Sink(node)));

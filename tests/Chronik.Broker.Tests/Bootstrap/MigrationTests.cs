@@ -22,7 +22,7 @@ public sealed class MigrationTests : IAsyncLifetime
     public async Task A_node_waits_for_a_majority_and_a_late_one_follows()
     {
         BootstrapNode first = StartOld(1);
-        await Eventually.TrueAsync(() => first.Progress.Any(line => line.Contains("nothing is heard of node 2, 3. Stop all nodes")));
+        await Eventually.TrueAsync(() => first.Progress.Any(line => line.Contains("it waits for 2, 3. Stop all nodes")));
         Assert.Equal((OldLevel, null), (first.Storage.Identity.Level, first.Assigned));
 
         BootstrapNode second = StartOld(2);
@@ -47,6 +47,32 @@ public sealed class MigrationTests : IAsyncLifetime
         await Eventually.TrueAsync(() => empty.Progress.Any(line => line.StartsWith("waiting until cluster old is migrated")));
         Assert.False(empty.Storage.Identity.IsFormed);
         await MigratedAsync(first, StartOld(2), empty);
+    }
+
+    [Fact]
+    public async Task An_empty_replacement_of_a_broker_counts_towards_the_majority()
+    {
+        _world.StoredBrokers = [1, 2];
+        await MigratedAsync(StartOld(1), _world.Start(2, seeds: [7001]));
+    }
+
+    [Fact]
+    public async Task A_sole_broker_listens_for_its_standby()
+    {
+        (_world.StoredBrokers, _world.Standbys, _world.SilenceTimeout) = ([1, 2], [2], 2 * Eventually.Timeout);
+        BootstrapNode broker = StartOld(1);
+        await Eventually.TrueAsync(() => !broker.Progress.IsEmpty);
+        Assert.Equal(OldLevel, broker.Storage.Identity.Level);
+        await MigratedAsync(broker, StartOld(2));
+    }
+
+    [Fact]
+    public void Without_metadata_the_founders_count_and_none_of_them_migrates_alone()
+    {
+        NodeIdentity identity = StartOld(1).Storage.Identity;
+        Assert.Equal([1, 2, 3], Migration.LastLiveIn(MetadataImage.Empty, identity).Select(id => id.Value));
+        Assert.Contains("with the options of that cluster", Migration.RefuseAlone(MetadataImage.Empty, identity));
+        Assert.Null(Migration.RefuseAlone(MetadataImage.Empty, identity with { MetadataVoters = [identity.MetadataVoters[0]] }));
     }
 
     [Theory]

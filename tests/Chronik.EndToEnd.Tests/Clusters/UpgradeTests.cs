@@ -78,6 +78,39 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         }
     }
 
+    [Fact]
+    public async Task Killed_nodes_with_old_folders_migrate_once_most_of_them_have_started()
+    {
+        await using TestCluster cluster = new(3);
+        foreach (NodeProcess node in cluster.Nodes) node.IsOld = true;
+        await cluster.StartAllAsync();
+        await cluster.Client.CreateTopicAsync("t", partitions: 1, replicas: 3);
+        await cluster.Nodes[0].RunAsync("produce t", "before\n");
+        foreach (NodeProcess node in cluster.Nodes) node.Kill();
+        foreach (NodeProcess node in cluster.Nodes)
+        {
+            File.WriteAllText(IdentityOf(node), File.ReadAllText(IdentityOf(node)).Replace("level=8", "level=5", StringComparison.Ordinal));
+            node.IsOld = false;
+        }
+
+        NodeProcess first = cluster.Nodes[0];
+        first.Start();
+        await Eventually.TrueAsync(() => first.Lines.Count(line => line.Contains("it waits for 2, 3", StringComparison.Ordinal)) > 4);
+        Assert.Contains("level=5", File.ReadAllText(IdentityOf(first)), StringComparison.Ordinal);
+        foreach (NodeProcess node in cluster.Nodes.Skip(1))
+        {
+            node.Start();
+            await node.ReadyAsync();
+            Assert.Contains("level=8", File.ReadAllText(IdentityOf(node)), StringComparison.Ordinal);
+        }
+
+        await first.ReadyAsync();
+        await first.RunAsync("produce t", "after\n");
+        Assert.Equal("before\nafter\n", await cluster.Nodes[2].RunAsync("consume t"));
+
+        static string IdentityOf(NodeProcess node) => Path.Combine(node.Data, "chronik.properties");
+    }
+
     private async Task UpgradeAsync(Scenario scenario)
     {
         IReadOnlyList<NodeProcess> nodes = scenario.Cluster.Nodes;

@@ -156,9 +156,11 @@ internal sealed record ClusterBootstrapSetup(
 
     /// <summary>
     /// The brokers in the metadata on this node's disk, committed or not. This node greets them, too, until the metadata has a leader.
-    /// Before a <see cref="Migration"/>: the brokers that were live, without standbys.
     /// </summary>
     public ClusterMembers Stored { get; init; } = ClusterMembers.None;
+
+    /// <summary>Most of these brokers must run this version before a <see cref="Migration"/>.</summary>
+    public IReadOnlyList<NodeId> LastLive { get; init; } = [];
 
     /// <summary>True when discovery sends <see cref="ContactPoints"/> to this node.</summary>
     public bool Discovers { get; init; }

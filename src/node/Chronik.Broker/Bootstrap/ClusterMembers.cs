@@ -19,13 +19,10 @@ internal sealed record ClusterMembers(KafkaOffset End, IReadOnlyList<ClusterMemb
 
     /// <param name="read">The metadata, and the first record after it.</param>
     /// <param name="self">This actor system's address. The others differ in host and port.</param>
-    public static ClusterMembers Of((MetadataImage Image, KafkaOffset End) read, Address self) =>
-        Of(read.Image.Brokers.Values, read.End, self);
-
-    public static ClusterMembers Of(IEnumerable<BrokerImage> brokers, KafkaOffset end, Address self) => new(
-        end,
+    public static ClusterMembers Of((MetadataImage Image, KafkaOffset End) read, Address self) => new(
+        read.End,
         [
-            .. brokers.Select(broker => new ClusterMember(
+            .. read.Image.Brokers.Values.Select(broker => new ClusterMember(
                 broker.Id, broker.Directory, broker.ForBrokers is { } akka ? $"{self.WithHost(akka.Host).WithPort(akka.Port)}" : null)),
         ]);
 

@@ -1,3 +1,4 @@
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Storage;
 
@@ -6,8 +7,8 @@ namespace Chronik.Broker.Bootstrap;
 /// <summary>Decides when a data directory from before the last release may get the level that this program needs.</summary>
 /// <remarks>
 /// No older program can open a migrated directory, and each that meets its node exits. So the node first makes sure that the old cluster
-/// has stopped. Silence does not show that: the network may be cut, and the first releases cannot answer this one. But when most brokers
-/// run this version, the others have no majority left.
+/// has stopped. Silence does not show that: the network may be cut, and the first releases cannot answer this one. So most brokers must
+/// run this version.
 /// </remarks>
 internal sealed class Migration(ClusterBootstrapSetup setup, KnownNodes knownNodes)
 {
@@ -15,14 +16,31 @@ internal sealed class Migration(ClusterBootstrapSetup setup, KnownNodes knownNod
 
     private NodeIdentity Identity => setup.Node.Storage.Identity;
 
-    private IEnumerable<NodeInfo> Peers => knownNodes.Introductions.Where(facts => facts.ClusterId == Identity.ClusterId);
+    /// <summary>A node with an empty directory counts, too: it may replace a broker whose disk is lost.</summary>
+    private IEnumerable<NodeId> Present => knownNodes.Introductions
+        .Where(facts => facts.ClusterId == Identity.ClusterId || (!facts.IsFormed && facts.Protocol.Max > FeatureLevel.Oldest))
+        .Select(facts => facts.Id).Append(Identity.NodeId);
 
-    private List<NodeId> Absent =>
-        [.. setup.Stored.Brokers.Select(broker => broker.Id).Except(Peers.Select(facts => facts.Id).Append(Identity.NodeId))];
+    private List<NodeId> Absent => [.. setup.LastLive.Except(Present)];
 
-    public string Progress =>
-        $"the data directory has level {Identity.Level}, and is migrated when most nodes run this version; nothing is heard of node "
-        + $"{string.Join(", ", Absent.OrderBy(id => id.Value))}. Stop all nodes of the old version, and start the new one ({Guide})";
+    /// <summary>The brokers that were live, without standbys. If the metadata are unreadable, the founders stand in.</summary>
+    public static NodeId[] LastLiveIn(MetadataImage stored, NodeIdentity identity)
+    {
+        NodeId[] live = [.. stored.Brokers.Values.Where(one => one is { IsLive: true, IsStandby: false }).Select(one => one.Id)];
+        return live.Length > 0 ? live : [.. identity.MetadataVoters.Select(voter => voter.Id)];
+    }
+
+    public string Progress => Absent is [_, ..] absent
+        ? $"the data directory has level {Identity.Level}, and is migrated when most nodes run this version: it waits for "
+            + $"{string.Join(", ", absent.OrderBy(id => id.Value))}. Stop all nodes of the old version, and start the new one ({Guide})"
+        : "listening for nodes of an older version, before the data directory is migrated";
+
+    /// <summary>Why a node without seed nodes must not migrate; null if its cluster has no other broker.</summary>
+    public static string? RefuseAlone(MetadataImage stored, NodeIdentity identity) =>
+        LastLiveIn(stored, identity).Any(id => id != identity.NodeId)
+            ? $"the data directory has level {identity.Level}, and belongs to a cluster with other nodes. To migrate it, start this node "
+                + $"with the options of that cluster. Nothing was changed. See {Guide}"
+            : null;
 
     /// <summary>Why this node exits, if it has met an older program in a cluster that it would join or migrate; otherwise null.</summary>
     public string? RefusalReason(NodeInfo facts)
@@ -41,9 +59,9 @@ internal sealed class Migration(ClusterBootstrapSetup setup, KnownNodes knownNod
     /// <param name="hasListened">True when a node that runs has had the time to answer.</param>
     public bool MayBegin(bool hasListened)
     {
-        if (Peers.Any(facts => !facts.NeedsMigration)) return true; // There is no way back.
-        int brokers = setup.Stored.Brokers.Count;
-        int absent = Absent.Count;
-        return absent == 0 ? brokers > 0 || hasListened : hasListened && 2 * absent < brokers;
+        // There is no way back once a node has migrated.
+        if (knownNodes.Introductions.Any(facts => facts.ClusterId == Identity.ClusterId && !facts.NeedsMigration)) return true;
+        bool haveAllAnswered = !setup.Stored.Brokers.Select(broker => broker.Id).Concat(setup.LastLive).Except(Present).Any();
+        return haveAllAnswered || (hasListened && 2 * Absent.Count < setup.LastLive.Count);
     }
 }

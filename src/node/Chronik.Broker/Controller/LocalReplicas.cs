@@ -52,7 +52,7 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
                     configure.Add(topic.Id);
                     break;
                 case ConfigChanged { Resource.Kind: ConfigResourceKind.Broker }:
-                    // A broker's default applies to every topic that does not override it. The level decides which topics are copied.
+                    // A broker's default applies to every topic that does not override it.
                     configure.UnionWith(image.TopicsById.Keys);
                     break;
             }

@@ -73,8 +73,15 @@ internal static class MetadataLog
     public static Dictionary<TopicId, TopicConfig> StoredConfigs(NodeStorage storage, BrokerSettings settings)
     {
         MetadataImage image = StoredImage(storage);
-        return image.TopicsById.ToDictionary(
-            topic => topic.Key, topic => TopicConfigs.Parse(image, topic.Value, storage.Identity.NodeId, settings));
+        try
+        {
+            return image.TopicsById.ToDictionary(
+                topic => topic.Key, topic => TopicConfigs.Parse(image, topic.Value, storage.Identity.NodeId, settings));
+        }
+        catch (Exception)
+        {
+            return []; // The wrong value may be uncommitted. Otherwise MetadataFollower will report it.
+        }
     }
 
     /// <summary>A batch of records. The caller must release it.</summary>

@@ -316,7 +316,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         {
             if (e is PeerRejectedException rejected)
             {
-                _rejectedPeers.Report(endpoint, rejected.Message);
+                _rejectedPeers.Report(rejected.Node ?? endpoint, rejected.Message);
                 // A node of an old release recognises this answer as another version, and logs that.
                 await new Greeting(HostPort(_self), "").SendAsync(socket)
                     .ContinueWith(_ => { }, TaskScheduler.Default).ConfigureAwait(false);
