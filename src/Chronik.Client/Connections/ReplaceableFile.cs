@@ -11,11 +11,5 @@ internal static class ReplaceableFile
         return content.ToArray();
     }
 
-    public static string ReadAllText(string path)
-    {
-        using StreamReader reader = new(Open(path));
-        return reader.ReadToEnd();
-    }
-
-    private static FileStream Open(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+    public static FileStream Open(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 }

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using System.Text;
+using Chronik.Model;
 using Chronik.Server.Configuration.Hocon;
 
 namespace Chronik.Server.Configuration;
@@ -46,12 +46,6 @@ internal static class ConfigurationFile
     public static string TextOf(string path)
     {
         if (Directory.Exists(path)) throw new FormatException("this is a folder; name a file");
-
-        // Follows the byte-order mark; without one, the text is UTF-8.
-        using StreamReader reader = new(path, Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
-        string text = reader.ReadToEnd();
-        if (text.Contains('\0', StringComparison.Ordinal))
-            throw new FormatException("the file is not text in UTF-8: it has zero bytes, as UTF-16 without a byte-order mark has");
-        return text;
+        return TextInput.Read(File.OpenRead(path), hasComments: true);
     }
 }

@@ -6,8 +6,6 @@ namespace Chronik.Server.Configuration;
 /// <summary>Reads the configuration file of a Kafka broker. It may also have keys of this broker, written as for --set.</summary>
 internal static class ServerProperties
 {
-    private const char NotUtf8 = '\uFFFD';
-
     /// <summary>True for a file named *.properties, unless it is valid HOCON with only this broker's and Akka's keys.</summary>
     public static bool HasJavaFormat(string path, Func<string, string?> environment)
     {
@@ -34,9 +32,6 @@ internal static class ServerProperties
     {
         foreach ((string name, string value) in new ClientProperties(ConfigurationFile.TextOf(path).ReplaceLineEndings("\n")).Values)
         {
-            if (value.Contains(NotUtf8, StringComparison.Ordinal))
-                throw new FormatException($"{name} has a character that is not UTF-8: save the file as UTF-8");
-
             // The file may be meant as HOCON. Taken literally, ${SECRET} would be a secret that anybody can guess.
             if (IsOurs(name) && value.Contains("${", StringComparison.Ordinal))
             {

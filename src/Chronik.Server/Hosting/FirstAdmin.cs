@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Chronik.Metadata;
+using Chronik.Model;
 using Chronik.Security;
 
 namespace Chronik.Server.Hosting;
@@ -23,9 +24,9 @@ internal static class FirstAdmin
         string password;
         try
         {
-            password = File.ReadAllText(file).TrimEnd('\r', '\n');
+            password = TextInput.Read(File.OpenRead(file)).TrimEnd('\r', '\n');
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
         {
             throw new IOException($"{Key}: {e.Message}", e);
         }

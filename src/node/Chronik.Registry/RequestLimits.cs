@@ -1,5 +1,7 @@
+using System.Text;
 using System.Text.Json;
 using Chronik.Broker.Schemas;
+using Chronik.Model;
 using Chronik.Schemas;
 
 namespace Chronik.Registry;
@@ -42,9 +44,16 @@ internal sealed class RequestLimits
             throw new RegistryException(RegistryErrors.BadRequest, $"The body is cut off, or took more than {Timeout.TotalSeconds} s.");
         }
 
-        ReadOnlySpan<byte> bytes = body.GetBuffer().AsSpan(0, (int)body.Length);
-        if (bytes.IsEmpty) throw new RegistryException(StatusCodes.Status422UnprocessableEntity, "The request needs a JSON body.");
-        return JsonFields.ParseObject(bytes is [0xEF, 0xBB, 0xBF, .. var afterByteOrderMark] ? afterByteOrderMark : bytes);
+        if (body.Length == 0) throw new RegistryException(StatusCodes.Status422UnprocessableEntity, "The request needs a JSON body.");
+        body.Position = 0;
+        try
+        {
+            return JsonFields.ParseObject(Encoding.UTF8.GetBytes(TextInput.Read(body)));
+        }
+        catch (FormatException e)
+        {
+            throw new RegistryException(RegistryErrors.BadRequest, $"The body cannot be read: {e.Message}.");
+        }
     }
 
     /// <summary>

@@ -10,6 +10,15 @@ public sealed class PasswordsTests
     public void A_file_may_have_a_byte_order_mark_and_a_line_end(string encoding) =>
         Assert.Equal("pä ss ", Read(Encoding.GetEncoding(encoding).GetBytes("\uFEFFpä ss \r\n"), "-"));
 
+    [Theory]
+    [InlineData("iso-8859-1", "päss", "not UTF-8")]
+    [InlineData("utf-16", "pass", "zero bytes")]
+    public void A_file_in_another_encoding_is_refused(string encoding, string password, string cause)
+    {
+        byte[] file = Encoding.GetEncoding(encoding).GetBytes(password);
+        Assert.Contains(cause, Assert.Throws<CommandException>(() => Read(file, "-")).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_new_password_is_typed_twice() => Assert.Equal("tea", Read("tea\ntea\n"u8.ToArray(), file: null));
 

@@ -16,22 +16,37 @@ public sealed class ProduceTests(BrokerFixture chronik) : IClassFixture<BrokerFi
     [InlineData("utf-16BE")]
     [InlineData("utf-32")]
     [InlineData("utf-32BE")]
-    public async Task Text_may_be_in_any_encoding_of_Unicode_with_or_without_a_mark(string name)
+    public async Task Text_with_a_mark_may_be_in_any_encoding_of_Unicode(string name)
     {
-        Encoding encoding = Encoding.GetEncoding(name);
-        foreach (byte[] mark in (byte[][])[[], encoding.GetPreamble()])
-            Assert.Equal(Cities.Replace("\r", ""), await ProduceAsync("", [.. mark, .. encoding.GetBytes(Cities)]));
+        // Longer than the buffers, so that they end within lines and within characters.
+        string text = string.Concat(Enumerable.Repeat($"{Cities}{string.Concat(Enumerable.Repeat("🙂", 500))}.\r\n", 300));
+        Assert.Equal(text.Replace("\r", ""), await ProduceAsync("", Encoding.GetEncoding(name).GetBytes($"\uFEFF{text}")));
     }
 
-    [Fact]
-    public async Task Bytes_that_are_no_text_stay_as_they_are()
+    [Theory]
+    [InlineData("efbbbf610a62fc630a")] // Latin-1 behind the mark of UTF-8.
+    [InlineData("fffe61000a0000d862000a00")] // Half of a surrogate pair.
+    [InlineData("fffe61000a00620063")] // Ends within a character.
+    public async Task Text_that_breaks_its_mark_is_refused_from_that_line_on(string hex)
+    {
+        Answer answer = await chronik.RunAsync($"produce {await CreateAsync()}", new MemoryStream(Convert.FromHexString(hex)));
+        Assert.EndsWith(
+            "line 2 is damaged, or in another encoding than its byte order mark. Records written: 1.\n", answer.Errors,
+            StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("00000000070206746561")] // Avro.
+    [InlineData("610062006300")] // Could be UTF-16.
+    [InlineData("5afc72696368ff80")] // Could be Latin-1.
+    public async Task Bytes_without_a_mark_stay_as_they_are(string hex)
     {
         string topic = await CreateAsync();
-        byte[] avro = [0, 0, 0, 0, 7, 2, 6, (byte)'t', (byte)'e', (byte)'a'];
-        await chronik.RunAsync($"produce {topic}", new MemoryStream(avro));
+        byte[] bytes = Convert.FromHexString(hex);
+        await chronik.RunAsync($"produce {topic}", new MemoryStream(bytes));
         MemoryStream output = new();
         await chronik.RunToAsync($"consume {topic}", output);
-        Assert.Equal([.. avro, (byte)'\n'], output.ToArray());
+        Assert.Equal([.. bytes, (byte)'\n'], output.ToArray());
     }
 
     [Theory]
@@ -147,11 +162,11 @@ public sealed class ProduceTests(BrokerFixture chronik) : IClassFixture<BrokerFi
     {
         public long BytesRead { get; private set; }
 
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        public override int Read(byte[] buffer, int offset, int count)
         {
-            buffer.Span.Fill((byte)'x');
-            BytesRead += buffer.Length;
-            return new(buffer.Length);
+            buffer.AsSpan(offset, count).Fill((byte)'x');
+            BytesRead += count;
+            return count;
         }
     }
 }

@@ -59,12 +59,21 @@ public sealed class CommandTlsTests : IDisposable
     public void What_cannot_be_followed_is_refused_by_name(string key, string value) =>
         Assert.Contains(key, Assert.Throws<FormatException>(() => Read($"{key}={value}")).Message, StringComparison.Ordinal);
 
+    [Fact]
+    public void Only_comments_may_be_in_another_code_page()
+    {
+        ClientSecurity.Read(_folder.Write("comment", Encoding.Latin1.GetBytes("# Büro\nssl.key.password=a"))).Dispose();
+        string file = _folder.Write("value", Encoding.Latin1.GetBytes("ssl.key.password=Büro"));
+        Assert.EndsWith(
+            ": ssl.key.password has a character that is not UTF-8: save the file as UTF-8",
+            Assert.Throws<FormatException>(() => ClientSecurity.Read(file)).Message, StringComparison.Ordinal);
+    }
+
     [Theory]
-    [InlineData("iso-8859-1", "")]
     [InlineData("utf-8", "")]
     [InlineData("utf-8", "\uFEFF")]
     [InlineData("utf-16", "\uFEFF")]
-    public void The_file_may_have_the_encoding_of_Java_or_of_an_editor(string encoding, string mark)
+    public void The_file_may_have_a_byte_order_mark(string encoding, string mark)
     {
         string text =
             $"{mark}security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=M required username=a password='ü';";

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Chronik.Model;
 
 namespace Chronik.Protocol.Clients;
 
@@ -13,7 +14,7 @@ public sealed class ClientProperties
     private readonly string _protocol;
 
     /// <summary>Reads Java's format: <c>key=value</c>, comments with #, backslashes at the end of lines that go on.</summary>
-    /// <exception cref="FormatException">An escape is wrong, or the protocol is unknown.</exception>
+    /// <exception cref="FormatException">A character or an escape is wrong, or the protocol is unknown.</exception>
     public ClientProperties(string text)
     {
         foreach (string line in LinesOf(text))
@@ -21,6 +22,8 @@ public sealed class ClientProperties
             int end = KeyLength(line);
             string rest = line[end..].TrimStart(Spaces);
             if (rest.StartsWith('=') || rest.StartsWith(':')) rest = rest[1..];
+            if (line.Contains(TextInput.Undecodable, StringComparison.Ordinal))
+                throw new FormatException($"{line[..end]} {TextInput.NotUtf8}");
             _values[Unescape(line[..end])] = Unescape(rest).Trim(); // Java keeps spaces at the end, and Kafka removes them.
         }
 

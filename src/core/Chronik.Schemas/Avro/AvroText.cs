@@ -21,7 +21,7 @@ internal static class AvroText
         {
             if (Strict.GetByteCount(text) > SchemaLimits.SchemaBytes)
                 throw new SchemaException($"The schema exceeds the limit of {SchemaLimits.SchemaBytes:N0} bytes.");
-            byte[] bytes = Strict.GetBytes(text.TrimStart('\uFEFF'));
+            byte[] bytes = Strict.GetBytes(text);
             Check(bytes);
             return JsonDocument.Parse(bytes, new JsonDocumentOptions { CommentHandling = JsonCommentHandling.Skip, MaxDepth = JsonDepth });
         }

@@ -28,6 +28,7 @@ internal static class JsonSchemaText
     public static JsonDocument ReadData(ReadOnlySpan<byte> data, bool allowsDuplicates)
     {
         CheckDataSize(data.Length);
+        if (data.StartsWith(Encoding.UTF8.Preamble)) data = data[Encoding.UTF8.Preamble.Length..]; // Some serializers write a mark.
         return Utf8.IsValid(data) ? Read(data, "The data", allowsDuplicates) : throw new SchemaException("The data is not valid UTF-8.");
     }
 
@@ -51,7 +52,6 @@ internal static class JsonSchemaText
 
     private static JsonDocument Read(ReadOnlySpan<byte> bytes, string subject, bool allowsDuplicates)
     {
-        if (bytes.StartsWith(Encoding.UTF8.Preamble)) bytes = bytes[Encoding.UTF8.Preamble.Length..];
         CheckSyntax(bytes, subject);
         try
         {

@@ -49,7 +49,6 @@ internal sealed class ProtobufSchema : ParsedSchema
         Dictionary<string, ProtoFile> files = [];
         foreach ((string name, ParsedSchema schema) in references)
             files[name] = (schema as ProtobufSchema)?._file ?? throw new SchemaException($"The reference '{name}' is no Protobuf schema.");
-        text = text.TrimStart('\uFEFF');
         if (!text.Contains('\n')) text = text.Replace('\r', '\n'); // Error messages count lines by LF.
         if (ReadDescriptor(text) is not { } descriptor) return new ProtobufSchema(ProtoParser.Parse(text), files);
         string source = new ProtobufSchema(descriptor, files).Canonical;

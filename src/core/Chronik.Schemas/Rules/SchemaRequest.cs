@@ -8,6 +8,9 @@ namespace Chronik.Schemas;
 /// <param name="Version">The version that it must get; 0 for any, and -1 for the next one.</param>
 internal sealed record SchemaRequest(SchemaContent Content, bool Normalizes = false, int? Id = null, int Version = 0)
 {
+    /// <summary>The client has turned the schema's file into text. Many tools, such as jq and Python, leave the mark in it.</summary>
+    public SchemaContent Content { get; init; } = Content with { Text = Content.Text.TrimStart('\uFEFF') };
+
     /// <summary>False if the metadata comes from the latest version. Empty metadata in a request clears it.</summary>
     public bool HasMetadata { get; init; } = Content.Metadata is not null;
 
@@ -28,7 +31,7 @@ internal sealed record SchemaRequest(SchemaContent Content, bool Normalizes = fa
         RuleSets.Check(json.Field("ruleSet"));
         SchemaContent content = SchemaContent.Read(json);
         int? id = json.NumberField("id") is int given and >= 0 ? given : null;
-        return new SchemaRequest(content with { Text = content.Text.TrimStart('\uFEFF') }, normalizes, id, json.NumberField("version") ?? 0)
+        return new SchemaRequest(content, normalizes, id, json.NumberField("version") ?? 0)
         {
             HasMetadata = json.Field("metadata") is not null,
             HasRuleSet = json.Field("ruleSet") is not null,

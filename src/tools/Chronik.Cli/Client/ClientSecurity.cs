@@ -2,8 +2,8 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using System.Text.Unicode;
 using Chronik.Client;
+using Chronik.Model;
 using Chronik.Protocol.Clients;
 using Chronik.Security;
 
@@ -124,7 +124,7 @@ internal sealed class ClientSecurity : IDisposable
     {
         try
         {
-            ClientProperties properties = new(TextOf(ReplaceableFile.ReadAllBytes(file)));
+            ClientProperties properties = new(TextInput.Read(ReplaceableFile.Open(file), hasComments: true));
             return new ClientSecurity(
                 properties, problem => warnings?.WriteLine($"chronik: warning: --command-config {file}: {problem}"), tokenFile, folder);
         }
@@ -147,13 +147,6 @@ internal sealed class ClientSecurity : IDisposable
         if (block.IsDamaged) throw new FormatException(problem);
         warn(problem);
     };
-
-    /// <summary>Java's own encoding of these files is Latin-1. Editors save UTF-8, or another one with a byte order mark.</summary>
-    private static string TextOf(byte[] content)
-    {
-        using StreamReader reader = new(new MemoryStream(content), Utf8.IsValid(content) ? Encoding.UTF8 : Encoding.Latin1);
-        return reader.ReadToEnd();
-    }
 
     private byte[]? PemOf(string textKey, string fileKey)
     {

@@ -32,13 +32,12 @@ internal static class Passwords
     {
         try
         {
-            using StreamReader reader = file == "-" ? new(terminal.Input, leaveOpen: true) : new(file);
-            string text = reader.ReadToEnd().TrimEnd('\r', '\n');
+            string text = terminal.ReadText(file).TrimEnd('\r', '\n');
             return text.AsSpan().ContainsAny('\r', '\n')
                 ? throw new CommandException($"{Option} {file}: has several lines; a password has one", ExitCodes.Usage)
                 : text;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or FormatException)
         {
             throw new CommandException($"{Option} {file}: {e.Message}", ExitCodes.Usage);
         }

@@ -1,4 +1,5 @@
 using Chronik.Client;
+using Chronik.Model;
 using Chronik.Protocol.Clients;
 
 namespace Chronik.Cli;
@@ -38,10 +39,10 @@ internal sealed class TokenFile
     {
         try
         {
-            token = ReplaceableFile.ReadAllText(_path).Trim();
+            token = TextInput.Read(ReplaceableFile.Open(_path)).Trim();
             return SaslClient.WhyNoToken(token) is { } problem ? $"{Option} {_path}: {problem}" : null;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or FormatException)
         {
             token = "";
             return $"{Option} {_path}: {e.Message}";

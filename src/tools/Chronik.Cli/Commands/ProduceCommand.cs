@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Diagnostics;
-using System.IO.Pipelines;
 using System.Text;
 using Chronik.Admin;
 using Chronik.Client;
@@ -74,8 +73,7 @@ internal static class ProduceCommand
             using Progress progress = new(session.Terminal, isWanted: true);
             try
             {
-                PipeReader lines = await UnicodeText.OpenAsync(input, session.Stop);
-                await ReaderOf(session, keySeparator, valueEncoder).ReadAsync(lines, producer, async record =>
+                await ReaderOf(session, keySeparator, valueEncoder).ReadAsync(input, producer, async record =>
                 {
                     NewRecord completed = record with { Key = record.Key ?? fixedKey, Headers = [.. record.Headers, .. fixedHeaders] };
                     await producer.AddAsync(await EncodeAsync(addDeliveryTime(completed)), fixedPartition);

@@ -34,6 +34,10 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
 
     public T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
 
+    /// <summary>Like <see cref="Terminal.ReadText"/>, but Ctrl-C ends the wait for typed input.</summary>
+    public Task<string> ReadTextAsync(string file, int maxLength = int.MaxValue) =>
+        Task.Run(() => terminal.ReadText(file, maxLength), stop).WaitAsync(stop);
+
     /// <summary>Prints a result as JSON or as a table.</summary>
     public void PrintResult<T>(T result, JsonTypeInfo<T> type, Func<T, Table> table)
     {

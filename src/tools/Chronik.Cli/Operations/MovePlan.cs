@@ -14,9 +14,7 @@ internal static class MovePlan
     {
         try
         {
-            await using Stream? opened = file == "-" ? null : File.OpenRead(file);
-            await using Stream text = (await UnicodeText.OpenAsync(opened ?? session.Terminal.Input, session.Stop)).AsStream();
-            using JsonDocument plan = await JsonDocument.ParseAsync(text, new JsonDocumentOptions(), session.Stop);
+            using JsonDocument plan = JsonDocument.Parse(await session.ReadTextAsync(file));
             return Read(plan.RootElement);
         }
         catch (JsonException e)

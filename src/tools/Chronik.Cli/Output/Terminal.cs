@@ -1,4 +1,5 @@
 using System.Text;
+using Chronik.Model;
 
 namespace Chronik.Cli;
 
@@ -50,6 +51,11 @@ internal sealed class Terminal : IDisposable
     private Func<string>? ReadHidden { get; init; }
 
     private StreamReader Answers => field ??= new StreamReader(Input, Utf8, leaveOpen: true);
+
+    /// <summary>Reads a file that the user has named; - is the input.</summary>
+    /// <exception cref="FormatException">The file is no text.</exception>
+    public string ReadText(string file, int maxLength = int.MaxValue) =>
+        TextInput.Read(file == "-" ? Input : File.OpenRead(file), maxLength: maxLength, leaveOpen: file == "-");
 
     private Utf8CodePage? CodePage { get; init; }
 

@@ -50,10 +50,10 @@ internal sealed class JsonReader(bool readsValues = false) : RecordReader
             using (document)
             {
                 ReadOnlySequence<byte> text = rest.Slice(0, json.Position);
-                if (!Utf8.IsValid(Whole(text).Span)) refusal = Refuse("it is not in UTF-8", text);
+                if (!Utf8.IsValid(text.FirstSpan)) refusal = Refuse("it is not in UTF-8", text);
                 else record = readsValues ? WithValue(document.RootElement) : RecordJson.Read(document.RootElement);
                 rest = rest.Slice(json.Position);
-                Line += CountLineEnds(text);
+                Line += text.FirstSpan.Count((byte)'\n');
                 return refusal is null;
             }
         }
@@ -111,12 +111,5 @@ internal sealed class JsonReader(bool readsValues = false) : RecordReader
     {
         string text = Encoding.UTF8.GetString(from.Slice(0, Math.Min(from.Length, ShownBytes))).Split('\n', '\r')[0];
         return new ClientException($"line {Line} is not a record: {reason}. Near: {text}");
-    }
-
-    private static long CountLineEnds(ReadOnlySequence<byte> text)
-    {
-        long lines = 0;
-        foreach (ReadOnlyMemory<byte> part in text) lines += part.Span.Count((byte)'\n');
-        return lines;
     }
 }

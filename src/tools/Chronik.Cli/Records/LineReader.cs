@@ -36,7 +36,7 @@ internal sealed class LineReader(string? separator, bool skipsBlanks = false) : 
                 end = rest.PositionOf(_lineEnd);
             }
 
-            ReadOnlyMemory<byte> line = Whole(end is { } found ? rest.Slice(0, found) : rest);
+            ReadOnlyMemory<byte> line = (end is { } found ? rest.Slice(0, found) : rest).First;
             rest = end is { } last ? rest.Slice(rest.GetPosition(1, last)) : rest.Slice(rest.End);
             if (end is not null && line.Span.EndsWith("\r"u8)) line = line[..^1];
             int keyLength = _separator is null ? -1 : line.Span.IndexOf(_separator);

@@ -1,54 +1,57 @@
 using System.Buffers;
-using System.IO.Pipelines;
 using System.Text;
 using Chronik.Admin;
 using Chronik.Client;
+using Chronik.Model;
 
 namespace Chronik.Cli;
 
 /// <summary>Reads records from a text.</summary>
 internal abstract class RecordReader
 {
+    private const int BufferBytes = 1 << 18;
+
     /// <summary>The current line, counted from 1.</summary>
     protected long Line { get; set; } = 1;
 
     /// <summary>Passes all records to a producer. Flushes the producer whenever the input pauses.</summary>
-    /// <param name="input">The text, in UTF-8.</param>
+    /// <param name="input">Text with a byte order mark becomes UTF-8. All other bytes stay as they are.</param>
     /// <param name="take">Adds a record to the producer. The record's bytes are valid until the task completes.</param>
     /// <exception cref="ClientException">The text contains something that is not a record. All records before it are written.</exception>
-    public async Task ReadAsync(PipeReader input, Producer producer, Func<NewRecord, ValueTask> take, CancellationToken stop)
+    public async Task ReadAsync(Stream input, Producer producer, Func<NewRecord, ValueTask> take, CancellationToken stop)
     {
+        // Latin-1 has one character for each byte, so input without a mark passes the reader and the encoder unchanged.
+        using StreamReader reader = new(input, Encoding.Latin1, detectEncodingFromByteOrderMarks: true, BufferBytes, leaveOpen: true);
+        char[] text = new char[BufferBytes];
+        ArrayBufferWriter<byte> unread = new();
+        Encoder utf8 = Encoding.UTF8.GetEncoder();
         for (bool isOver = false; !isOver;)
         {
-            ReadResult read = default;
-            ClientException? refusal = null;
-            try
-            {
-                read = await input.ReadAsync(stop).AsTask().WaitAsync(stop); // A terminal's stream ignores the token.
-            }
-            catch (DecoderFallbackException)
-            {
-                refusal = new ClientException($"line {Line} is damaged, or in another encoding than those before it");
-            }
+            // A terminal's stream blocks, and ignores the token. And ReadAsync would drop half a character at the end of the input.
+            int length = await Task.Run(() => reader.Read(text), stop).WaitAsync(stop);
+            isOver = length == 0;
+            int damageAt = Array.IndexOf(text, TextInput.Undecodable, 0, length);
+            Encoder encoder = reader.CurrentEncoding == Encoding.Latin1 ? Encoding.Latin1.GetEncoder() : utf8;
+            encoder.Convert(text.AsSpan(0, damageAt < 0 ? length : damageAt), unread, flush: isOver, out _, out _);
 
-            isOver = read.IsCompleted;
-            ReadOnlySequence<byte> rest = read.Buffer;
+            ReadOnlySequence<byte> rest = new(unread.WrittenMemory);
+            ClientException? refusal = null;
             while (refusal is null && TryRead(ref rest, isOver, out NewRecord record, out refusal)) await take(record);
             if (rest.Length > producer.LargestRecord) refusal ??= producer.TooLarge($"line {Line}");
+            if (damageAt >= 0) refusal ??= new ClientException($"line {Line} is damaged, or in another encoding than its byte order mark");
             await producer.FlushAsync();
             if (refusal is not null) throw refusal;
-            input.AdvanceTo(rest.Start, rest.End);
+            if (rest.Length == unread.WrittenCount) continue;
+            unread.ResetWrittenCount();
+            unread.Write(rest.FirstSpan);
         }
     }
 
     /// <summary>Reads the next record, and removes it from the text.</summary>
-    /// <param name="rest">The unread text. If it ends within a record, the next call gets it again, with more text.</param>
+    /// <param name="rest">The unread text, in one segment. If it ends within a record, the next call gets it again, with more.</param>
     /// <param name="isOver">True if the input has no more text.</param>
     /// <param name="refusal">Set if the text is not a record.</param>
     /// <returns>False if there is no complete record.</returns>
     protected abstract bool TryRead(
         ref ReadOnlySequence<byte> rest, bool isOver, out NewRecord record, out ClientException? refusal);
-
-    /// <summary>The same bytes in a single piece of memory.</summary>
-    protected static ReadOnlyMemory<byte> Whole(ReadOnlySequence<byte> bytes) => bytes.IsSingleSegment ? bytes.First : bytes.ToArray();
 }

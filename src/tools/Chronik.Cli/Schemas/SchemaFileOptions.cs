@@ -58,19 +58,13 @@ internal sealed class SchemaFileOptions
     {
         try
         {
-            await using Stream input = file == "-" ? session.Terminal.Input : File.OpenRead(file);
-            Stream text = (await UnicodeText.OpenAsync(input, session.Stop)).AsStream();
-            byte[] bytes = new byte[SchemaLimits.SchemaBytes + 1];
-            int length = await text.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, session.Stop);
-            if (length == 0) throw Usage($"{file} is empty");
-            if (length == bytes.Length) throw new CommandException($"{file}: a schema may have at most {SchemaLimits.SchemaBytes} bytes");
-            return new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true).GetString(bytes, 0, length);
+            string text = await session.ReadTextAsync(file, SchemaLimits.SchemaBytes);
+            if (text.Length == 0) throw Usage($"{file} is empty");
+            return Encoding.UTF8.GetByteCount(text) <= SchemaLimits.SchemaBytes
+                ? text
+                : throw new CommandException($"{file}: a schema may have at most {SchemaLimits.SchemaBytes} bytes");
         }
-        catch (DecoderFallbackException)
-        {
-            throw Usage($"{file} is not text in UTF-8 or UTF-16. Save it as UTF-8.");
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or FormatException)
         {
             throw Usage($"cannot read {file}: {e.Message}");
         }

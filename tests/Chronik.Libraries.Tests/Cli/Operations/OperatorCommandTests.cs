@@ -72,7 +72,7 @@ public sealed class OperatorCommandTests(BrokerFixture chronik) : IClassFixture<
     [InlineData("""{"partitions":[{"topic":"a","partition":0,"replicas":[1],"log_dirs":["/b"]}]}""", "may only have \"any\"")]
     public async Task A_wrong_plan_is_refused_with_its_cause(string plan, string cause)
     {
-        Answer answer = await chronik.RunAsync("partition move --plan -", new MemoryStream(Encoding.Unicode.GetBytes(plan)));
+        Answer answer = await chronik.RunAsync("partition move --plan -", new MemoryStream(Encoding.Unicode.GetBytes($"\uFEFF{plan}")));
         Assert.Contains(cause, answer.Errors, StringComparison.Ordinal);
         Assert.Equal(2, answer.Code);
     }

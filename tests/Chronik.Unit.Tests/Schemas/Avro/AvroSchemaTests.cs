@@ -5,7 +5,7 @@ namespace Chronik.Schemas.Tests;
 public sealed class AvroSchemaTests
 {
     [Theory]
-    [InlineData("\uFEFF{\r\n'type':'string' // why\r\n}", "'string'")]
+    [InlineData("{\r\n'type':'string' // why\r\n}", "'string'")]
     [InlineData("{'x':{'b': [1.5]},'type':'int','é':'😀\\n'}", "{'type':'int','x':{'b':[1.5]},'é':'😀\\n'}")]
     [InlineData("{'aliases':['a.G','.H'],'size':2,'name':'a.F','type':'fixed'}",
         "{'type':'fixed','name':'F','namespace':'a','size':2,'aliases':['G','.H']}")]

@@ -8,7 +8,7 @@ public sealed class JsonSchemaTests
     [Fact]
     public void Printing_keeps_text_and_unknown_keywords()
     {
-        JsonSchema schema = Parse("\uFEFF{\r\n 'x': 1.50, 'title': '\\u00e4😀<\\n' }\r\n");
+        JsonSchema schema = Parse("{\r\n 'x': 1.50, 'title': '\\u00e4😀<\\n' }\r\n");
         Assert.Equal(Quoted("{'x':1.50,'title':'ä😀<\\n'}"), schema.Canonical);
         Assert.Equal(Quoted("{'title':'ä😀<\\n','x':1.50}"), schema.Normalized);
         Assert.Equal(schema.Canonical, Parse(schema.Canonical).Canonical);

@@ -72,7 +72,7 @@ public sealed class ProtobufSchemaTests
     [InlineData(Legacy)]
     public void Text_and_descriptor_are_one_schema(string text)
     {
-        ProtobufSchema schema = ProtobufSchema.Parse("\uFEFF/* { */" + text.Replace("\n", " // note\r\n"), []);
+        ProtobufSchema schema = ProtobufSchema.Parse("/* { */" + text.Replace("\n", " // note\r\n"), []);
         Assert.Equal(text, schema.Canonical);
         Assert.True(ProtobufSchema.Parse(schema.InFormat("serialized")!, []).IsSpellingOf(schema));
         Assert.Equal(schema.Normalized, ProtobufSchema.Parse(schema.Normalized, []).Normalized);

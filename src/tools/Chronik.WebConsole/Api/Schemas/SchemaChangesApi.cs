@@ -23,7 +23,7 @@ internal static class SchemaChangesApi
         SchemaRegistrar register = call.Api.Host.RegisterSchema
             ?? throw new ApiException(StatusCodes.Status409Conflict, "This node runs no schema registry. Start it with `--registry`.");
         (SchemaType type, string file) = KindOf(asked.Type);
-        SchemaContent content = new(type, asked.Schema.TrimStart('\uFEFF'), asked.References ?? []);
+        SchemaContent content = new(type, asked.Schema, asked.References ?? []);
         if (string.IsNullOrWhiteSpace(content.Text)) throw ApiException.BadRequest("the schema is empty");
         if (content.References.Any(one => one is null)) throw ApiException.BadRequest("a reference needs a name, a subject and a version");
         try
