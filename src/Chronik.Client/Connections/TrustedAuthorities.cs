@@ -68,10 +68,7 @@ internal sealed class TrustedAuthorities
 
     private void Take(byte[] content)
     {
-        _trusted = CertificateFile.ReadTrusted(content, password: null, skipped =>
-        {
-            if (skipped.IsDamaged) throw new CryptographicException(skipped.Problem);
-        });
+        _trusted = CertificateFile.ReadTrusted(content, password: null, skipped: _ => { });
         _content = content;
     }
 }

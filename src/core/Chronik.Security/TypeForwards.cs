@@ -3,5 +3,4 @@ using Chronik.Security;
 
 // The package Chronik.Client has these types. Programs that were compiled against older releases look for them here.
 [assembly: TypeForwardedTo(typeof(CertificateFile))]
-[assembly: TypeForwardedTo(typeof(SkippedBlock))]
 [assembly: TypeForwardedTo(typeof(TrustStore))]

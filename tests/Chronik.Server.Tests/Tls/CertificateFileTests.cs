@@ -53,9 +53,9 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("-----END CERTIFICATE-----", "", "is incomplete")]
-    [InlineData("-----BEGIN CERTIFICATE-----", "", "is incomplete")]
-    [InlineData("-----BEGIN", "#-----BEGIN", "is incomplete")]
+    [InlineData("-----END CERTIFICATE-----", "", "incomplete")]
+    [InlineData("-----BEGIN CERTIFICATE-----", "", "incomplete")]
+    [InlineData("-----BEGIN", "#-----BEGIN", "incomplete")]
     [InlineData("-----\nMI", "-----\n!I", "is damaged")]
     [InlineData("-----\nMI", "-----\nAA", "is not a valid certificate")]
     [InlineData(" CERTIFICATE", " TRUSTED CERTIFICATE", "openssl x509", true)]
@@ -63,19 +63,23 @@ public sealed class CertificateFileTests : IDisposable
     [InlineData(" CERTIFICATE", " X509 CRL", "revocation is not checked", true)]
     [Trait("Tier", "2")]
     [Trait("Systems", "All")]
-    public async Task A_block_that_cannot_be_used_is_named_and_only_a_damaged_one_stops_a_renewal_or_a_command(
+    public async Task A_block_that_cannot_be_used_is_named_and_only_a_damaged_one_stops_a_start_a_renewal_or_a_command(
         string part, string damaged, string reason, bool isIntact = false)
     {
         string trustStore = Other.Pem.Replace(part, damaged, StringComparison.Ordinal) + Root.Pem;
-        _port.Open(KeyStore, trustStore);
-        Assert.Matches($"trusted.pem: the block in line [0-9]+ .*{reason}", Assert.Single(_port.Log));
-        Assert.True(await _port.AdmitsAsync(Root.Sign("a").With()));
-        Assert.False(await _port.AdmitsAsync(Other.Sign("b").With()));
+        Exception? failure = Record.Exception(() => _port.Open(KeyStore, trustStore));
+        Assert.Equal(isIntact, failure is null);
+        Assert.Matches($"trusted.pem.*: the block in line [0-9]+ .*{reason}", failure?.Message ?? Assert.Single(_port.Log));
+        if (isIntact)
+        {
+            Assert.True(await _port.AdmitsAsync(Root.Sign("a").With()));
+            Assert.False(await _port.AdmitsAsync(Other.Sign("b").With()));
+        }
 
         _port.Open(KeyStore, Other.Pem);
         _port.Log.Clear();
         _port.Renew("trusted.pem", trustStore);
-        Assert.Matches(isIntact ? $"{reason}.*the rest of the file is used" : $"is not used: .*{reason}", _port.Log[0]);
+        Assert.Matches($"{reason}.*{(isIntact ? "the rest of the file is used" : "the former certificate stays in use")}", _port.Log[0]);
         Assert.Equal(isIntact, await _port.AdmitsAsync(Root.Sign("a").With()));
 
         string file = _port.Write("command.pem", trustStore).Replace('\\', '/');

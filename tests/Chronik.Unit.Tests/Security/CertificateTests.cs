@@ -47,32 +47,43 @@ public sealed class CertificateTests
     }
 
     [Fact]
-    public void Without_a_callback_an_intact_block_of_another_type_is_ignored()
+    public void An_intact_block_of_another_type_is_named_and_skipped()
     {
         byte[] file = KeyStoreWith("-----BEGIN X509 CRL-----\nAAAA\n-----END X509 CRL-----");
+        List<string> skipped = [];
 
-        (X509Certificate2 own, X509Certificate2Collection chain) = CertificateFile.ReadOwn(file, password: null, keyPassword: null);
+        (X509Certificate2 own, X509Certificate2Collection chain) = CertificateFile.ReadOwn(file, null, null, skipped.Add);
+        Assert.Contains("is a revocation list", Assert.Single(skipped), StringComparison.Ordinal);
         using (own)
         {
             Assert.True(own.HasPrivateKey);
             Assert.Empty(chain);
-            Assert.Equal(own.Thumbprint, Assert.Single(CertificateFile.ReadTrusted(file, password: null)).Thumbprint);
+            Assert.Equal(own.Thumbprint, Assert.Single(CertificateFile.ReadTrusted(file, null, skipped.Add).Certificates).Thumbprint);
         }
     }
 
     [Theory]
     [InlineData("AAAA\n-----END CERTIFICATE-----", "is not a valid certificate")]
-    [InlineData("A!AA\n-----END CERTIFICATE-----", "is damaged")]
-    [InlineData("AAAA", "is incomplete")]
-    public void Without_a_callback_a_damaged_block_is_refused(string rest, string problem)
+    [InlineData("A!AA\n-----END CERTIFICATE-----", "is damaged or incomplete")]
+    [InlineData("AAAA", "is damaged or incomplete")]
+    public void A_damaged_block_is_refused(string rest, string problem)
     {
         byte[] file = KeyStoreWith("-----BEGIN CERTIFICATE-----\n" + rest);
 
-        Exception own = Assert.Throws<CryptographicException>(() => CertificateFile.ReadOwn(file, password: null, keyPassword: null));
-        Exception trusted = Assert.Throws<CryptographicException>(() => CertificateFile.ReadTrusted(file, password: null));
+        Exception own = Assert.Throws<CryptographicException>(() => CertificateFile.ReadOwn(file, null, null, Assert.Fail));
+        Exception trusted = Assert.Throws<CryptographicException>(() => CertificateFile.ReadTrusted(file, null, Assert.Fail));
 
         Assert.EndsWith(problem, own.Message, StringComparison.Ordinal);
         Assert.EndsWith(problem, trusted.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_part_in_another_encoding_is_not_skipped()
+    {
+        byte[] file = KeyStoreWith("");
+        byte[] appended = [.. file, .. System.Text.Encoding.Unicode.GetBytes(System.Text.Encoding.UTF8.GetString(file))];
+        Exception refusal = Assert.Throws<CryptographicException>(() => CertificateFile.ReadTrusted(appended, null, Assert.Fail));
+        Assert.EndsWith("save the file as UTF-8", refusal.Message, StringComparison.Ordinal);
     }
 
     private static byte[] KeyStoreWith(string lastBlock)

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Hosting;
 (string brokers, string password, string caFile, string topic) = (args[0], args[1], args[2], args[3]);
 
 ConfigChange change = new("retention.ms", ConfigOperation.Set, "3600000");
-TrustStore trusted = CertificateFile.ReadTrusted(File.ReadAllBytes(caFile), null, (SkippedBlock block) => Report(block.Problem));
+TrustStore trusted = CertificateFile.ReadTrusted(File.ReadAllBytes(caFile), null, problem => Report(problem));
 Report($"{change.Operation} {change.Key} of a {ConfigResourceKind.Topic}, trust {trusted.Certificates[0].Subject}");
 
 try

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Chronik.Model;
 
 namespace Chronik.Security;
 
@@ -15,13 +16,13 @@ public static class CertificateFile
     /// <param name="content">The file.</param>
     /// <param name="password">The password of a PKCS#12 file.</param>
     /// <param name="keyPassword">The password of the private key in a PEM file.</param>
-    /// <param name="skipped">Called for each block of a PEM file that cannot be used.</param>
+    /// <param name="skipped">Told of each intact block of a PEM file that cannot be used.</param>
     /// <remarks>Dispose all of them: until then, Windows keeps their private keys as files in the user's profile.</remarks>
     /// <exception cref="CryptographicException">The file is damaged or incomplete, or the password is wrong.</exception>
     public static (X509Certificate2 Own, X509Certificate2Collection Chain) ReadOwn(
-        byte[] content, string? password, string? keyPassword, Action<SkippedBlock> skipped)
+        byte[] content, string? password, string? keyPassword, Action<string> skipped)
     {
-        PemFile? pem = PemFile.Read(content, skipped);
+        PemFile? pem = ReadPem(content, skipped);
         X509Certificate2Collection all = pem?.Certificates ?? ReadBinary(content, password);
         X509Certificate2 own = pem is null
             ? all.FirstOrDefault(certificate => certificate.HasPrivateKey) ?? throw new CryptographicException("it has no private key")
@@ -29,33 +30,36 @@ public static class CertificateFile
         return (own, [.. all.Where(certificate => certificate.Thumbprint != own.Thumbprint)]);
     }
 
-    /// <summary>Reads a certificate with its private key and its issuers, and refuses a PEM file that has a damaged block.</summary>
-    /// <exception cref="CryptographicException">The file is damaged or incomplete, or the password is wrong.</exception>
-    public static (X509Certificate2 Own, X509Certificate2Collection Chain) ReadOwn(byte[] content, string? password, string? keyPassword) =>
-        ReadOwn(content, password, keyPassword, ThrowIfDamaged);
-
     /// <summary>Reads the certificates of trusted authorities. The file may also be a single certificate in DER.</summary>
     /// <param name="content">The file.</param>
     /// <param name="password">The password of a PKCS#12 file.</param>
-    /// <param name="skipped">Called for each block of a PEM file that cannot be used.</param>
+    /// <param name="skipped">Told of each intact block of a PEM file that cannot be used.</param>
     /// <exception cref="CryptographicException">The file is damaged or empty, or the password is wrong.</exception>
-    public static TrustStore ReadTrusted(byte[] content, string? password, Action<SkippedBlock> skipped) =>
-        new(ReadCertificates(content, password, skipped));
-
-    /// <summary>Reads the certificates of trusted authorities, and refuses a PEM file that has a damaged block.</summary>
-    /// <exception cref="CryptographicException">The file is damaged or empty, or the password is wrong.</exception>
-    public static X509Certificate2Collection ReadTrusted(byte[] content, string? password) =>
-        ReadCertificates(content, password, ThrowIfDamaged);
-
-    private static X509Certificate2Collection ReadCertificates(byte[] content, string? password, Action<SkippedBlock> skipped)
+    public static TrustStore ReadTrusted(byte[] content, string? password, Action<string> skipped)
     {
-        X509Certificate2Collection trusted = PemFile.Read(content, skipped)?.Certificates ?? ReadBinary(content, password);
-        return trusted.Count > 0 ? trusted : throw new CryptographicException("it has no certificate");
+        X509Certificate2Collection trusted = ReadPem(content, skipped)?.Certificates ?? ReadBinary(content, password);
+        return trusted.Count > 0 ? new(trusted) : throw new CryptographicException("it has no certificate");
     }
 
-    private static void ThrowIfDamaged(SkippedBlock block)
+    /// <summary>Null for PKCS#12 and DER, which begin with a long sequence of ASN.1. No text in UTF-8 begins with these bytes.</summary>
+    private static PemFile? ReadPem(byte[] content, Action<string> skipped)
     {
-        if (block.IsDamaged) throw new CryptographicException(block.Problem);
+        if (content is [0x30, >= 0x80 and <= 0x84, ..]) return null;
+        if (content.Length > sizeof(uint) && BinaryPrimitives.ReadUInt32BigEndian(content) is JavaKeyStore or JavaExtendedKeyStore)
+        {
+            throw new CryptographicException(
+                "it is a Java keystore (JKS); convert it: keytool -importkeystore -srckeystore FILE -destkeystore FILE.p12 -deststoretype "
+                + "PKCS12");
+        }
+
+        try
+        {
+            return new PemFile(TextInput.Read(new MemoryStream(content), hasComments: true), skipped);
+        }
+        catch (FormatException e)
+        {
+            throw new CryptographicException($"it is neither PKCS#12 nor PEM: {e.Message}", e);
+        }
     }
 
     private static X509Certificate2 ForTls(X509Certificate2 own)
@@ -68,13 +72,6 @@ public static class CertificateFile
 
     private static X509Certificate2Collection ReadBinary(byte[] content, string? password)
     {
-        if (content.Length > sizeof(uint) && BinaryPrimitives.ReadUInt32BigEndian(content) is JavaKeyStore or JavaExtendedKeyStore)
-        {
-            throw new CryptographicException(
-                "it is a Java keystore (JKS); convert it: keytool -importkeystore -srckeystore FILE -destkeystore FILE.p12 -deststoretype "
-                + "PKCS12");
-        }
-
         try
         {
             return [X509CertificateLoader.LoadCertificate(content)];

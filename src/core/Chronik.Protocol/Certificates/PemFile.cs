@@ -1,12 +1,10 @@
-using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Chronik.Security;
 
-/// <summary>The certificates and private keys in a PEM file. Unlike .NET's reader, it says which blocks it cannot read.</summary>
+/// <summary>The certificates and private keys in a PEM file. .NET's reader alone would skip a damaged block silently.</summary>
 internal sealed partial class PemFile
 {
     private const string RsaAlgorithm = "1.2.840.113549.1.1.1";
@@ -14,27 +12,28 @@ internal sealed partial class PemFile
 
     private readonly List<string> _keys = [];
 
-    private PemFile(string text, Action<SkippedBlock> skipped)
+    /// <param name="skipped">Told of each intact block that cannot be used.</param>
+    /// <exception cref="CryptographicException">A block is damaged.</exception>
+    public PemFile(string text, Action<string> skipped)
     {
-        foreach (Match block in Block().Matches(text))
+        int line = 1;
+        foreach (string part in BlockStart().Split(text))
         {
-            if (Add(block) is not { } unused) continue;
-            int line = text.AsSpan(0, block.Index).Count('\n') + 1;
-            skipped(unused with { Problem = $"the block in line {line} {unused.Problem}" });
+            string place = $"the block in line {line}";
+            line += part.AsSpan().Count('\n');
+            if (PemEncoding.TryFind(part, out PemFields block) && block.Location.Start.Value == 0)
+            {
+                if (Add(part[block.Label], part[block.Location], place) is { } problem) skipped($"{place} {problem}");
+                if (HasBoundary(part[block.Location.End..])) throw new CryptographicException($"the block after {place} is incomplete");
+            }
+            else if (part.Contains("Proc-Type:", StringComparison.Ordinal))
+                skipped($"{place} is a key in OpenSSL's old encryption; convert it: openssl pkcs8 -topk8 -in FILE");
+            else if (HasBoundary(part))
+                throw new CryptographicException($"{place} is damaged or incomplete");
         }
     }
 
     public X509Certificate2Collection Certificates { get; } = [];
-
-    /// <summary>Null if the file is not PEM.</summary>
-    /// <param name="content">The file.</param>
-    /// <param name="skipped">Called for each block that cannot be used.</param>
-    public static PemFile? Read(byte[] content, Action<SkippedBlock> skipped)
-    {
-        // PEM is ASCII. This takes out byte order marks and the zeros of UTF-16, also where such files were joined.
-        string text = Encoding.ASCII.GetString([.. content.Where(code => code is > 0 and < 0x80)]);
-        return text.Contains("-----BEGIN ", StringComparison.Ordinal) ? new PemFile(text, skipped) : null;
-    }
 
     /// <summary>The certificate that the private key belongs to, with that key. Its place in the file does not matter.</summary>
     /// <exception cref="CryptographicException">There is none; the message says why.</exception>
@@ -68,63 +67,41 @@ internal sealed partial class PemFile
         }
     }
 
-    /// <summary>
-    /// Matches, line by line: a whole block; a BEGIN without its proper END; an END without a BEGIN. Only a whole block has a label.
-    /// </summary>
-    [GeneratedRegex("""
-        (?<![^\s-])-----BEGIN\ (?<label>[A-Z0-9\ ]+)-----(?<body>(?>(?:[^-]|-(?!-))*))-----END\ \k<label>-----
-        | --\ ?BEGIN\ (?>(?:(?!-----BEGIN\ |-END\ ).)*)(?:-END\ )?
-        | --END\ [A-Z]
-        """, RegexOptions.IgnorePatternWhitespace | RegexOptions.Singleline)]
-    private static partial Regex Block();
+    /// <summary>Where files were joined, a block may follow the end of another one, or a byte order mark.</summary>
+    [GeneratedRegex(@"(?<![^\s\uFEFF-])(?=-----BEGIN )")]
+    private static partial Regex BlockStart();
 
-    private static SkippedBlock Damaged(string problem) => new(problem, IsDamaged: true);
-
-    private static SkippedBlock Intact(string problem) => new(problem, IsDamaged: false);
+    private static bool HasBoundary(string text) =>
+        text.Contains("--BEGIN ", StringComparison.Ordinal) || text.Contains("--END ", StringComparison.Ordinal);
 
     private bool IsIssuer(X509Certificate2 certificate) =>
         Certificates.Any(other => other.Issuer == certificate.Subject && other.Subject != certificate.Subject);
 
     /// <summary>Adds the block's certificate or key. Returns why the block is skipped; null if it is added, or irrelevant to TLS.</summary>
-    private SkippedBlock? Add(Match block)
-    {
-        if (!block.Groups["label"].Success) return Damaged("is incomplete");
-        string label = block.Groups["label"].Value;
-        string body = block.Groups["body"].Value;
-        if (body.Contains("Proc-Type:", StringComparison.Ordinal))
-            return Intact("is a key in OpenSSL's old encryption; convert it: openssl pkcs8 -topk8 -in FILE");
-        if (!Base64.IsValid(body)) return Damaged("is damaged");
-        switch (label)
-        {
-            case "CERTIFICATE" or "X509 CERTIFICATE":
-                return AddCertificate(Convert.FromBase64String(body));
-            case "PRIVATE KEY" or "ENCRYPTED PRIVATE KEY" or "RSA PRIVATE KEY" or "EC PRIVATE KEY":
-                _keys.Add(PemEncoding.WriteString(label, Convert.FromBase64String(body)));
-                return null;
-            default:
-                return label switch
-                {
-                    "EC PARAMETERS" or "DH PARAMETERS" or "PUBLIC KEY" or "CERTIFICATE REQUEST" => null,
-                    "TRUSTED CERTIFICATE" => Intact("has OpenSSL's trust settings; convert it: openssl x509 -in FILE"),
-                    "PKCS7" => Intact("is PKCS#7; convert it: openssl pkcs7 -print_certs -in FILE"),
-                    "X509 CRL" => Intact("is a revocation list, and revocation is not checked"),
-                    _ => Intact($"has the unknown type {label}"),
-                };
-        }
-    }
-
-    private SkippedBlock? AddCertificate(byte[] encoded)
+    private string? Add(string label, string block, string place)
     {
         try
         {
-            Certificates.Add(X509CertificateLoader.LoadCertificate(encoded));
+            if (label is "CERTIFICATE" or "X509 CERTIFICATE")
+                Certificates.Add(X509Certificate2.CreateFromPem(block.Replace(label, "CERTIFICATE", StringComparison.Ordinal)));
+            else if (label is "PRIVATE KEY" or "ENCRYPTED PRIVATE KEY" or "RSA PRIVATE KEY" or "EC PRIVATE KEY") _keys.Add(block);
+            else return WhyUnused(label);
             return null;
         }
         catch (CryptographicException)
         {
-            return Damaged("is not a valid certificate");
+            throw new CryptographicException($"{place} is not a valid certificate");
         }
     }
+
+    private static string? WhyUnused(string label) => label switch
+    {
+        "EC PARAMETERS" or "DH PARAMETERS" or "PUBLIC KEY" or "CERTIFICATE REQUEST" => null,
+        "TRUSTED CERTIFICATE" => "has OpenSSL's trust settings; convert it: openssl x509 -in FILE",
+        "PKCS7" => "is PKCS#7; convert it: openssl pkcs7 -print_certs -in FILE",
+        "X509 CRL" => "is a revocation list, and revocation is not checked",
+        _ => $"has the unknown type {label}",
+    };
 
     private string WhyNoKeyFits(X509Certificate2 certificate, string? password)
     {

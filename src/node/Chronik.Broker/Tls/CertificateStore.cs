@@ -223,7 +223,7 @@ public sealed class CertificateStore : IDisposable
 
     private void WarnOfSkipped()
     {
-        foreach (SkippedBlock block in _current.Skipped) _warning($"{block.Problem}; the rest of the file is used");
+        foreach (string problem in _current.Skipped) _warning($"{problem}; the rest of the file is used");
     }
 
     /// <summary>Warns once at each limit: 30 days before the expiry, 7 days before it, and at the expiry.</summary>

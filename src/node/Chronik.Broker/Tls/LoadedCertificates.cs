@@ -42,13 +42,11 @@ internal sealed class LoadedCertificates : IDisposable
     /// <summary>Of the certificates that connections depend on, the first to expire.</summary>
     public CertificateExpiry FirstExpiry => _firstExpiry;
 
-    /// <summary>The PEM blocks of the files that cannot be used, each with its file and the reason.</summary>
-    public required IReadOnlyList<SkippedBlock> Skipped { get; init; }
+    /// <summary>The intact PEM blocks of the files that cannot be used, each with its file and the reason.</summary>
+    public required IReadOnlyList<string> Skipped { get; init; }
 
     /// <summary>The host names and addresses that the certificate is for.</summary>
     public HashSet<string> Names { get; }
-
-    private IEnumerable<string> Damages => Skipped.Where(block => block.IsDamaged).Select(block => block.Problem);
 
     private X509Certificate2? LongestValidAuthority => Trusted?.Certificates.MaxBy(cert => cert.NotAfter);
 
@@ -58,7 +56,7 @@ internal sealed class LoadedCertificates : IDisposable
     {
         string file = files.TrustStore ?? files.KeyStore; // The file that is being read, for the messages of Skip and of the catch.
         LoadedCertificates? loaded = null;
-        List<SkippedBlock> skipped = [];
+        List<string> skipped = [];
         try
         {
             TrustStore? trusted = trustStore is null ? null : CertificateFile.ReadTrusted(trustStore, files.TrustStorePassword, Skip);
@@ -74,10 +72,10 @@ internal sealed class LoadedCertificates : IDisposable
         {
             loaded?.Dispose();
             string problem = $"{file} cannot be used: {e.Message.ReplaceLineEndings(" ")}";
-            throw new InvalidDataException(string.Join("; ", skipped.Select(block => block.Problem).Prepend(problem)), e);
+            throw new InvalidDataException(string.Join("; ", skipped.Prepend(problem)), e);
         }
 
-        void Skip(SkippedBlock block) => skipped.Add(block with { Problem = $"{file}: {block.Problem}" });
+        void Skip(string problem) => skipped.Add($"{file}: {problem}");
     }
 
     /// <summary>
@@ -96,7 +94,6 @@ internal sealed class LoadedCertificates : IDisposable
     /// <summary>Why this certificate must not take the place of another one; null if it may.</summary>
     public string? ReplacementProblem(LoadedCertificates former, DateTime now)
     {
-        if (Damages.Count() > former.Damages.Count()) return string.Join("; ", Damages);
         DateTime until = _sentChain.Min(cert => cert.NotAfter).ToUniversalTime();
         if (until <= now) return $"it expired on {until:yyyy-MM-dd}";
         DateTime from = _sentChain.Max(cert => cert.NotBefore).ToUniversalTime();

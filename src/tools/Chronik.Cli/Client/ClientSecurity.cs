@@ -31,15 +31,26 @@ internal sealed class ClientSecurity : IDisposable
         if (!properties.HasTls) return;
         OpenSsl.Require();
         _keys = new ClientTlsKeys(properties);
-        if (PemOf("ssl.truststore.certificates", "ssl.truststore.location") is { } trusted)
-            _trusted = CertificateFile.ReadTrusted(trusted, properties.Find("ssl.truststore.password"), OnSkipped("truststore", warn));
-        byte[]? keyStore = PemOf("ssl.keystore.certificate.chain", "ssl.keystore.location");
-        if (properties.Find("ssl.keystore.key") is { } key) keyStore = [.. keyStore ?? [], (byte)'\n', .. Encoding.UTF8.GetBytes(key)];
-        if (keyStore is null) return;
-        (X509Certificate2 own, X509Certificate2Collection chain) = CertificateFile.ReadOwn(
-            keyStore, properties.Find("ssl.keystore.password"), properties.Find("ssl.key.password"), OnSkipped("keystore", warn));
-        _keyStore = [own, .. chain];
-        _clientCertificate = SslStreamCertificateContext.Create(own, chain, offline: true);
+        string store = "truststore";
+        try
+        {
+            if (PemOf("ssl.truststore.certificates", "ssl.truststore.location") is { } trusted)
+                _trusted = CertificateFile.ReadTrusted(trusted, properties.Find("ssl.truststore.password"), Skip);
+            store = "keystore";
+            byte[]? keyStore = PemOf("ssl.keystore.certificate.chain", "ssl.keystore.location");
+            if (properties.Find("ssl.keystore.key") is { } key) keyStore = [.. keyStore ?? [], (byte)'\n', .. Encoding.UTF8.GetBytes(key)];
+            if (keyStore is null) return;
+            (X509Certificate2 own, X509Certificate2Collection chain) =
+                CertificateFile.ReadOwn(keyStore, properties.Find("ssl.keystore.password"), properties.Find("ssl.key.password"), Skip);
+            _keyStore = [own, .. chain];
+            _clientCertificate = SslStreamCertificateContext.Create(own, chain, offline: true);
+        }
+        catch (CryptographicException e)
+        {
+            throw new FormatException($"the {store}: {e.Message}", e);
+        }
+
+        void Skip(string problem) => warn($"the {store}: {problem}");
     }
 
     /// <summary>The login with a token; null when there is none.</summary>
@@ -135,18 +146,10 @@ internal sealed class ClientSecurity : IDisposable
     }
 
     private static bool IsUnusableFile(Exception failure) => failure is IOException or UnauthorizedAccessException or FormatException
-        or CryptographicException or ArgumentException or InvalidOperationException;
+        or ArgumentException or InvalidOperationException;
 
     /// <summary>Writes each character as an escape, so that no path can change the meaning of a property file.</summary>
     private static string Escaped(string? path) => string.Concat((path ?? "").Select(letter => $"\\u{(int)letter:x4}"));
-
-    /// <summary>Handles a PEM block that cannot be used: a damaged block is an error, and any other gives a warning.</summary>
-    private static Action<SkippedBlock> OnSkipped(string store, Action<string> warn) => block =>
-    {
-        string problem = $"the {store}: {block.Problem}";
-        if (block.IsDamaged) throw new FormatException(problem);
-        warn(problem);
-    };
 
     private byte[]? PemOf(string textKey, string fileKey)
     {
