@@ -15,8 +15,6 @@ if (Environment.GetEnvironmentVariable(InlineCompletions) is null) Environment.S
 
 try
 {
-    bool onlyAsks = args.Any(arg => arg is "--help" or "-h" or "--version");
-    if (!onlyAsks && OpenSsl.Problem is { } problem) throw new ChronikStartException(problem);
     if (args is [BrokerCommand.TakeOver, .. var options]) return TakeOverCommand.Run(options, Console.Out);
     using StartProfile? profile = StartProfile.Begin();
     AkkaWarmUp.Begin();

@@ -1,4 +1,3 @@
-using Chronik.Cli;
 using Chronik.Server.Configuration;
 
 namespace Chronik.Server.Tests;
@@ -11,13 +10,5 @@ public sealed class StartAdviceTests
         ChronikStartException failure = new("chronik.data", new IOException("wal", new UnauthorizedAccessException()));
         Assert.Contains("as the owner of the files", CommandLine.AdviceFor(failure), StringComparison.Ordinal);
         Assert.Empty(CommandLine.AdviceFor(new("chronik.data", new IOException("wal"))));
-    }
-
-    [Fact]
-    public void Only_a_machine_without_any_libssl_is_told_to_install_it()
-    {
-        Assert.Null(OpenSsl.Problem);
-        Assert.Null(OpenSsl.Find(name => name == "libssl.so.1.1"));
-        Assert.Contains("Install the package libssl3", OpenSsl.Find(_ => false), StringComparison.Ordinal);
     }
 }

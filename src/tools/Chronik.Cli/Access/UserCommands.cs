@@ -35,7 +35,6 @@ internal static class UserCommands
         Command command = new("create", "Creates a user, and asks for the password") { user, file, mechanism };
         run.SetAction(command, async session =>
         {
-            OpenSsl.Require();
             string name = UserNames.Read(session.Get(user));
             string[]? mechanisms = MechanismsOf(session.Get(mechanism));
             if (name == AclRule.AnyName) throw new CommandException("in ACLs, * means every user. Choose another name.", ExitCodes.Usage);
@@ -59,7 +58,6 @@ internal static class UserCommands
         Command command = new("password", "Changes a password. The old one stops working for new logins.") { user, file, mechanism };
         run.SetAction(command, async session =>
         {
-            OpenSsl.Require();
             string name = UserNames.Read(session.Get(user));
             IReadOnlyList<string>? chosen = MechanismsOf(session.Get(mechanism));
             ScramAccount account = await UserChanges.FindAsync(session.Cluster, name) ?? throw UserChanges.Missing(name);

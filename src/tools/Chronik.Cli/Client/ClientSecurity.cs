@@ -29,7 +29,6 @@ internal sealed class ClientSecurity : IDisposable
         if ((tokenFile ?? TokenFile.PathIn(properties)) is { } path) Token = new(path);
         else Login = properties.Login;
         if (!properties.HasTls) return;
-        OpenSsl.Require();
         _keys = new ClientTlsKeys(properties);
         string store = "truststore";
         try
@@ -59,15 +58,7 @@ internal sealed class ClientSecurity : IDisposable
     public bool HasLogin => Login is not null || Token is not null;
 
     /// <summary>The login with a password; null when there is none.</summary>
-    public SaslCredentials? Login
-    {
-        get;
-        private init
-        {
-            if (value?.Mechanism is SaslClient.Sha256 or SaslClient.Sha512) OpenSsl.Require();
-            field = value;
-        }
-    }
+    public SaslCredentials? Login { get; private init; }
 
     /// <summary>Whether connections are encrypted.</summary>
     public bool HasTls => _properties.HasTls;

@@ -66,7 +66,6 @@ internal sealed class DeadLetterCommands(Runner run)
 
     private async IAsyncEnumerable<DeadLetter> ReadAsync(Session session, bool includesHandled)
     {
-        OpenSsl.Require();
         LetterChoice choice = new(await RangeAsync(session), session.Get(_group), includesHandled);
         LetterMarks marks = await LetterMarks.ReadAsync(session.Cluster, choice.Topic);
         if (marks.Warning is { } warning) session.PrintNote(warning);
@@ -134,7 +133,6 @@ internal sealed class DeadLetterCommands(Runner run)
     /// <param name="handle">Handles the letters; true asks for a dry run. A dry run always comes first, for the confirmation.</param>
     private async Task HandleAsync(Session session, Wording verb, Func<LetterChoice, bool, Task<LetterOutcome>> handle)
     {
-        OpenSsl.Require();
         bool isMany = session.Get(_all) || session.Get(_from) is not null;
         LetterRange range = (_place.PlaceOf(session), isMany) switch
         {
