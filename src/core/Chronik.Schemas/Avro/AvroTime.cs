@@ -11,6 +11,17 @@ internal sealed partial class AvroTime(string pattern, int digits, string zone =
     private const string Clock = "HH:mm:ss";
     private const string Timestamp = $"{Date}'T'{Clock}";
 
+    private static readonly string[] LocalFormats = [Timestamp, $"{Date}'T'HH:mm", $"{Date} {Clock}", $"{Date} HH:mm"];
+
+    private static readonly string[] ZonedFormats =
+    [
+        .. from offset in (string[])["K", " K", "zz", " zz", "'UTC'", " 'UTC'", "'GMT'", " 'GMT'"]
+           from local in LocalFormats
+           select local + offset,
+        "R",
+    ];
+
+    private readonly string[] _formats = zone != "" ? ZonedFormats : pattern == Timestamp ? LocalFormats : [pattern];
     private readonly long _unitsPerSecond = (long)Math.Pow(10, digits);
 
     public string Example => Format(0)!;
@@ -53,57 +64,20 @@ internal sealed partial class AvroTime(string pattern, int digits, string zone =
     /// </remarks>
     public long? Parse(string text)
     {
-        if (pattern == Timestamp) text = InIsoForm(text);
-
-        // The fraction is read apart, since .NET's times have no nanoseconds.
-        string fraction = "";
-        int pointIndex = pattern == Clock ? Clock.Length : Date.Length + 1 + Clock.Length; // The 1 is the T between date and time.
-        if (text.Length > pointIndex && text[pointIndex] == '.')
-        {
-            fraction = string.Concat(text.Skip(pointIndex + 1).TakeWhile(char.IsAsciiDigit));
-            text = text.Remove(pointIndex, fraction.Length + 1);
-        }
-
-        fraction = fraction.TrimEnd('0').PadRight(digits, '0');
+        string fraction = Unread().Match(text).Groups["fraction"].Value.TrimEnd('0').PadRight(digits, '0');
         if (pattern == Timestamp) fraction = fraction[..digits];
-        if (fraction.Length > digits || ParseSeconds(text) is not long seconds) return null;
+        text = Unread().Replace(text, "").ToUpperInvariant();
+        CultureInfo culture = CultureInfo.InvariantCulture;
+        bool isTime = DateTimeOffset.TryParseExact(text, _formats, culture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time);
+        if (!isTime || fraction.Length > digits) return null;
+        long seconds = pattern == Clock ? (long)time.TimeOfDay.TotalSeconds : time.ToUnixTimeSeconds();
         if (pattern == Date) return seconds / TimeSpan.SecondsPerDay;
-        Int128 value = ((Int128)seconds * _unitsPerSecond) + long.Parse(fraction, CultureInfo.InvariantCulture);
+        Int128 value = ((Int128)seconds * _unitsPerSecond) + long.Parse(fraction, culture);
         return value >= long.MinValue && value <= long.MaxValue ? (long)value : null;
     }
 
-    /// <summary>
-    /// Rewrites common spellings of a timestamp as ISO 8601: an HTTP date, a space for the T, no seconds, a short offset, or an added name
-    /// of the zone. Other text is returned unchanged.
-    /// </summary>
-    private static string InIsoForm(string text)
-    {
-        if (DateTimeOffset.TryParseExact(text, "R", CultureInfo.InvariantCulture, DateTimeStyles.None, out DateTimeOffset http))
-            return http.ToString($"{Timestamp}Z", CultureInfo.InvariantCulture);
-        if (LooseTimestamp().Match(text) is not { Success: true, Groups: var parts }) return text;
-        string offset = "";
-        if (parts["hours"].Success) offset = $"{parts["hours"]}:{OrZero("minutes")}";
-        else if (parts["utc"].Success) offset = "Z";
-        return $"{parts["date"]}T{parts["clock"]}:{OrZero("seconds")}.{OrZero("fraction")}{offset}";
-
-        string OrZero(string name) => parts[name].Success ? parts[name].Value : "00";
-    }
-
-    [GeneratedRegex(@"^(?<date>\d{4}-\d\d-\d\d)[Tt ](?<clock>\d\d:\d\d)(:(?<seconds>\d\d)([.,](?<fraction>\d+))?)?"
-        + @"( ?((?<utc>[Zz]|UTC|GMT)|(?<hours>[+-]\d\d)(:?(?<minutes>\d\d))?( [A-Z]{3,5})?)(\[[\w/+:-]+\])?)?\z")]
-    private static partial Regex LooseTimestamp();
-
-    private long? ParseSeconds(string text)
-    {
-        string format = zone == "" ? pattern : $"{pattern}K";
-        if (pattern == Clock)
-        {
-            text = $"1970-01-01T{text}";
-            format = Timestamp;
-        }
-
-        CultureInfo culture = CultureInfo.InvariantCulture;
-        bool isTime = DateTimeOffset.TryParseExact(text, format, culture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time);
-        return isTime ? time.ToUnixTimeSeconds() : null;
-    }
+    /// <summary>What .NET cannot read: a fraction down to nanoseconds, and the name of a zone behind its offset.</summary>
+    [GeneratedRegex(@"(?<=^(.{11})?\d\d:\d\d:\d\d)[.,](?<fraction>[0-9]+)"
+        + @"|(?<=.{16}[+-]\d\d(:?\d\d)?) [A-Z]{3,5}(?=\[|\z)|(?<=.{16}[+-]\d\d(:?\d\d)?|[A-Zz])\[[\w/+:-]+\]\z")]
+    private static partial Regex Unread();
 }
