@@ -1,4 +1,7 @@
+using System.Buffers;
+using System.Buffers.Binary;
 using System.Text;
+using System.Text.Json;
 using Chronik.Admin;
 using Chronik.Client;
 using Chronik.Protocol.RecordBatches;
@@ -31,6 +34,11 @@ public sealed class ValueTests
     [InlineData(Packed, "auto", "msgpack", """{"customer": "anna", "tags": [1, -2, true, null], "7": 1.5}""")]
     [InlineData("94cfffffffffffffffffd1ff00c4020102a3220a5c", "auto", "msgpack", """[18446744073709551615, -256, "AQI=", "\"\n\\"]""")]
     [InlineData("92d6ff00000001d40105", "auto", "msgpack", """["1970-01-01T00:00:01.0000000Z", {"extension": 1, "base64": "BQ=="}]""")]
+    [InlineData("93ca7fc00000a101a4f09f9982", "auto", "msgpack", """["NaN", "\u0001", "🙂"]""")]
+    [InlineData("82c0c40101c3ca3dcccccd", "auto", "msgpack", """{"null": "AQ==", "true": 0.1}""")]
+    [InlineData("91a1ff", "auto", "hex", "91 a1 ff")]
+    [InlineData("819001", "auto", "hex", "81 90 01")]
+    [InlineData("910102", "auto", "hex", "91 01 02")]
     [InlineData("00000186a77b2261223a317d", "auto", "json", """{"a": 1}""")]
     [InlineData("00000186a77b2261223a317d", "json", "json", """{"a": 1}""")]
     [InlineData("0000000000000000075b315d", "auto", "json", "[1]")]
@@ -47,6 +55,37 @@ public sealed class ValueTests
     public void Json_is_laid_out_and_keeps_its_numbers_and_texts() => Assert.Equal(
         "{\n  \"id\": 9007199254740993,\n  \"a, b\": [\n    1.10,\n    {}\n  ],\n  \"q\": \"\\\" {\"\n}",
         new ValueFormats().Show(""" {"id":9007199254740993, "a, b":[1.10,{ }],"q":"\" {"}"""u8, "auto", 300, hasLines: true).Text);
+
+    [Fact]
+    public void Random_bytes_become_valid_json_or_are_no_MessagePack()
+    {
+        Random random = new(1);
+        ArrayBufferWriter<byte> json = new();
+        byte[] lengths = [0, 0, 1, 1, 2, 4, 8, 0x7f, 0xff];
+        int converted = 0;
+        for (int i = 0; i < 20_000; i++)
+        {
+            byte[] bytes = random.GetItems(lengths, random.Next(1, 12));
+            foreach (int at in (int[])[0, random.Next(bytes.Length)]) bytes[at] = (byte)random.Next(0x80, 0xe0);
+            if (!MessagePackJson.TryConvert(bytes, json)) continue;
+            JsonDocument.Parse(json.WrittenMemory).Dispose();
+            converted++;
+        }
+
+        Assert.InRange(converted, 500, 10_000);
+    }
+
+    [Fact]
+    public void MessagePack_beyond_the_limit_is_shown_as_hex()
+    {
+        byte[] bytes = new byte[MessagePackJson.InputBytesMax + 1];
+        bytes[0] = 0xdd;
+        foreach ((int length, string format) in ((int, string)[])[(bytes.Length - 1, "msgpack"), (bytes.Length, "hex")])
+        {
+            BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), length - 5);
+            Assert.Equal(format, new ValueFormats().Show(bytes.AsSpan(0, length), "auto", 40, hasLines: false).Format);
+        }
+    }
 
     [Fact]
     public void Any_bytes_are_shown_in_any_format_within_the_limit()

@@ -23,7 +23,8 @@ public sealed partial class LayeringTests
             "Microsoft.Extensions.Diagnostics.HealthChecks", "Microsoft.Extensions.Hosting.Abstractions",
             "OpenTelemetry.Api.ProviderBuilderExtensions",
         ],
-        ["Chronik.Admin"] = ["Chronik.Client", "Chronik.Metadata", "Chronik.Protocol", "Chronik.Schemas", "Chronik.Security", "DiffPlex"],
+        ["Chronik.Admin"] =
+            ["Chronik.Client", "Chronik.Metadata", "Chronik.Protocol", "Chronik.Schemas", "Chronik.Security", "DiffPlex", "MessagePack"],
         ["Chronik.Groups"] = ["Chronik.Model", "Chronik.Protocol"],
         ["Chronik.Transactions"] = ["Chronik.Model", "Chronik.Protocol"],
         ["Chronik.Storage"] = ["Chronik.Model", "Chronik.Protocol"],
@@ -56,7 +57,7 @@ public sealed partial class LayeringTests
             "Chronik.Server", "Chronik.Client", "Akka", "Akka.Cluster", "Akka.Hosting", "Akka.Persistence", "Akka.Remote", "AWSSDK.S3",
             "AWSSDK.SecurityToken", "DnsClient", "Microsoft.IdentityModel.JsonWebTokens", "OpenTelemetry",
             "OpenTelemetry.Exporter.OpenTelemetryProtocol",
-            "OpenTelemetry.Exporter.Prometheus.AspNetCore", "DiffPlex", "protobuf-net.Reflection",
+            "OpenTelemetry.Exporter.Prometheus.AspNetCore", "DiffPlex", "MessagePack", "protobuf-net.Reflection",
         ],
         ["Chronik.Hosting"] = ["Chronik.Server", "Chronik.Akka"],
         ["Chronik.Journal"] = ["Chronik.Hosting", "Chronik.Server", "Akka.Persistence.Hosting", "Akka.Persistence.Query"],

@@ -4,11 +4,9 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Admin;
 
-/// <summary>Finds a field in records, as a filter does. Its buffers are reused, so a valid record costs no allocation.</summary>
+/// <summary>Finds a field in records, as a filter does. Its buffers are reused, so valid JSON costs no allocation.</summary>
 internal sealed class FieldReader
 {
-    public const int UnpackedBytesMax = 64 << 20;
-
     private readonly ArrayBufferWriter<byte> _unpacked = new();
     private readonly ArrayBufferWriter<byte> _found = new(); // A header's value, or JSON values as an array without its end: [1,2
     private readonly ValueFormats _formats = new();
@@ -24,7 +22,7 @@ internal sealed class FieldReader
     /// <param name="unpacked">The buffer for the JSON of MessagePack.</param>
     public static ReadOnlySpan<byte> JsonOf(ReadOnlySpan<byte> bytes, ArrayBufferWriter<byte> unpacked)
     {
-        bool isPacked = MessagePackJson.IsLikely(bytes) && MessagePackJson.TryConvert(bytes, unpacked, UnpackedBytesMax);
+        bool isPacked = MessagePackJson.IsLikely(bytes) && MessagePackJson.TryConvert(bytes, unpacked);
         ReadOnlySpan<byte> json = isPacked ? unpacked.WrittenSpan : ValueFormats.WithoutPrefix(bytes);
         return ValueFormats.IsLikelyJson(json) ? json : [];
     }

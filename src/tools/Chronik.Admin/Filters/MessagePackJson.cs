@@ -1,166 +1,98 @@
 using System.Buffers;
-using System.Buffers.Binary;
+using System.Globalization;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
+using MessagePack;
 
 namespace Chronik.Admin;
 
-/// <summary>
-/// Turns MessagePack into JSON, up to a length. Bytes become Base64, and extensions an object with their type. A library for this would
-/// become a dependency of every program that hosts a broker.
-/// </summary>
+/// <summary>Turns MessagePack into JSON. Bytes become Base64, and extensions an object with their type.</summary>
 /// <remarks>
-/// Each Try method consumes input, and returns false if the input is invalid. Each Put method writes JSON, and always returns true, so that
-/// both kinds can be chained in one condition.
+/// The package's ConvertToJson does not always write JSON: it leaves NaN and most control characters as they are. A filter would then miss
+/// all later fields.
 /// </remarks>
-internal ref struct MessagePackJson
+internal static class MessagePackJson
 {
-    private const int DepthMax = 64;
-    private const sbyte TimestampType = -1;
+    /// <summary>The JSON may be 11 times as long.</summary>
+    public const int InputBytesMax = 4 << 20;
 
-    private readonly ArrayBufferWriter<byte> _json;
-    private readonly int _maxBytes;
-    private ReadOnlySpan<byte> _rest;
-
-    private MessagePackJson(ReadOnlySpan<byte> bytes, ArrayBufferWriter<byte> json, int maxBytes)
-    {
-        _rest = bytes;
-        _json = json;
-        _maxBytes = maxBytes;
-    }
-
-    private readonly int Room => Math.Max(0, _maxBytes - _json.WrittenCount);
+    private static readonly MessagePackSecurity Untrusted = MessagePackSecurity.UntrustedData.WithMaximumObjectGraphDepth(64);
 
     /// <summary>True if the first byte begins a map or an array. Single values look like many other formats.</summary>
     public static bool IsLikely(ReadOnlySpan<byte> bytes) => bytes is [(>= 0x80 and <= 0x9f) or (>= 0xdc and <= 0xdf), _, ..];
 
     /// <summary>Replaces the contents of a buffer by the JSON. Returns false unless the bytes are exactly one value.</summary>
-    /// <param name="maxBytes">The JSON ends after about this many bytes. The rest is only checked.</param>
-    public static bool TryConvert(ReadOnlySpan<byte> bytes, ArrayBufferWriter<byte> json, int maxBytes)
+    public static bool TryConvert(ReadOnlySpan<byte> bytes, ArrayBufferWriter<byte> json)
     {
+        if (bytes.Length > InputBytesMax) return false;
         json.ResetWrittenCount();
-        MessagePackJson reader = new(bytes, json, maxBytes);
-        return reader.TryValue(0, isKey: false) && reader._rest.IsEmpty;
-    }
-
-    /// <summary>The first byte names the type, as in MessagePack's table of formats. Keys are quoted, because JSON demands it.</summary>
-    private bool TryValue(int depth, bool isKey)
-    {
-        if (depth > DepthMax || !TryUnsigned(1, out ulong first)) return false;
-        int type = (int)first;
-        ulong number = 0;
-        // Within a family such as uint 8, 16, 32 and 64, each type has twice the bytes of the one before. The shifts compute that size.
-        return type switch
+        MessagePackReader reader = new(bytes.ToArray());
+        try
         {
-            <= 0x7f => Put(type, isKey), // positive fixint
-            <= 0x8f => !isKey && TryItems(first & 0x0f, depth, isMap: true), // fixmap: the low bits are the count
-            <= 0x9f => !isKey && TryItems(first & 0x0f, depth, isMap: false), // fixarray
-            <= 0xbf => TryText(first & 0x1f), // fixstr
-            0xc0 => Put(isKey ? "\"null\""u8 : "null"u8),
-            0xc1 => false, // never used
-            0xc2 => Put(isKey ? "\"false\""u8 : "false"u8),
-            0xc3 => Put(isKey ? "\"true\""u8 : "true"u8),
-            <= 0xc6 => TryUnsigned(1 << (type - 0xc4), out number) && TryBytes(number), // bin
-            <= 0xc9 => !isKey && TryUnsigned(1 << (type - 0xc7), out number) && TryExtension(number), // ext
-            0xca => TryUnsigned(4, out number) && PutFloat(BitConverter.UInt32BitsToSingle((uint)number), isKey),
-            0xcb => TryUnsigned(8, out number) && PutFloat(BitConverter.UInt64BitsToDouble(number), isKey),
-            <= 0xcf => TryUnsigned(1 << (type - 0xcc), out number) && Put(number, isKey), // uint
-            <= 0xd3 => TryUnsigned(1 << (type - 0xd0), out number) && Put(SignExtend(number, 1 << (type - 0xd0)), isKey), // int
-            <= 0xd8 => !isKey && TryExtension(1UL << (type - 0xd4)), // fixext
-            <= 0xdb => TryUnsigned(1 << (type - 0xd9), out number) && TryText(number), // str
-            <= 0xdd => !isKey && TryUnsigned(2 << (type - 0xdc), out number) && TryItems(number, depth, isMap: false), // array
-            <= 0xdf => !isKey && TryUnsigned(2 << (type - 0xde), out number) && TryItems(number, depth, isMap: true), // map
-            _ => Put((sbyte)type, isKey), // negative fixint
-        };
-    }
-
-    private static long SignExtend(ulong number, int bytes) => (long)(number << (64 - (8 * bytes))) >> (64 - (8 * bytes));
-
-    private bool TryItems(ulong count, int depth, bool isMap)
-    {
-        Put(isMap ? "{"u8 : "["u8);
-        for (ulong i = 0; i < count; i++)
-        {
-            if (i > 0) Put(","u8);
-            if (isMap && !(TryValue(depth + 1, isKey: true) && Put(":"u8))) return false;
-            if (!TryValue(depth + 1, isKey: false)) return false;
+            Write(ref reader, json, isKey: false);
+            return reader.End;
         }
-
-        return Put(isMap ? "}"u8 : "]"u8);
-    }
-
-    private bool TryText(ulong length)
-    {
-        if (!TryTake(length, out ReadOnlySpan<byte> text) || !Utf8.IsValid(text)) return false;
-        if (Room == 0) return true;
-        Put("\""u8);
-        // Takes one letter more than fits, so that a text that is cut between letters still fills the JSON up to its limit.
-        text = ValueFormats.Beginning(text, Room + ValueFormats.LetterBytesMax);
-        bool isPlain = !text.ContainsAny((byte)'"', (byte)'\\') && !text.ContainsAnyInRange((byte)0, (byte)0x1f);
-        Put(isPlain ? text : JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping).EncodedUtf8Bytes);
-        return Put("\""u8);
-    }
-
-    private bool TryBytes(ulong length) => TryTake(length, out ReadOnlySpan<byte> bytes) && PutBase64(bytes);
-
-    private bool TryExtension(ulong length)
-    {
-        if (!TryUnsigned(1, out ulong type) || !TryTake(length, out ReadOnlySpan<byte> bytes)) return false;
-        if ((sbyte)type == TimestampType && bytes.Length is 4 or 8)
+        catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException or InsufficientExecutionStackException
+            or OverflowException or ArgumentException)
         {
-            // Four bytes are seconds. Eight bytes are 30 bits of nanoseconds, and 34 bits of seconds. A tick is 100 ns.
-            ulong bits = bytes.Length == 4 ? BinaryPrimitives.ReadUInt32BigEndian(bytes) : BinaryPrimitives.ReadUInt64BigEndian(bytes);
-            return Put(DateTime.UnixEpoch.AddSeconds(bits & ((1UL << 34) - 1)).AddTicks((long)(bits >> 34) / 100), isQuoted: true, "O");
+            return false;
         }
-
-        return Put("{\"extension\":"u8) && Put((sbyte)type, isQuoted: false) && Put(",\"base64\":"u8) && PutBase64(bytes) && Put("}"u8);
     }
 
-    private bool TryUnsigned(int length, out ulong number)
+    private static void Write(ref MessagePackReader reader, ArrayBufferWriter<byte> json, bool isKey)
     {
-        number = 0;
-        if (!TryTake((ulong)length, out ReadOnlySpan<byte> bytes)) return false;
-        foreach (byte next in bytes) number = (number << 8) | next;
-        return true;
+        switch (reader.NextMessagePackType)
+        {
+            case MessagePackType.Array or MessagePackType.Map when !isKey:
+                bool isMap = reader.NextMessagePackType == MessagePackType.Map;
+                int count = isMap ? 2 * reader.ReadMapHeader() : reader.ReadArrayHeader();
+                Untrusted.DepthStep(ref reader);
+                json.Write(isMap ? "{"u8 : "["u8);
+                for (int i = 0; i < count; i++)
+                {
+                    if (i > 0) json.Write(isMap && i % 2 == 1 ? ":"u8 : ","u8);
+                    Write(ref reader, json, isKey: isMap && i % 2 == 0);
+                }
+
+                json.Write(isMap ? "}"u8 : "]"u8);
+                reader.Depth--;
+                break;
+            case MessagePackType.String:
+                ReadOnlySpan<byte> text = reader.ReadStringSequence()!.Value.FirstSpan;
+                if (!Utf8.IsValid(text)) throw new MessagePackSerializationException("A string is not UTF-8.");
+                bool isPlain = !text.ContainsAny((byte)'"', (byte)'\\') && !text.ContainsAnyInRange<byte>(0, 0x1f);
+                json.Write("\""u8);
+                json.Write(isPlain ? text : JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping).EncodedUtf8Bytes);
+                json.Write("\""u8);
+                break;
+            default:
+                string scalar = ReadScalar(ref reader, isKey);
+                bool isQuoted = scalar is "NaN" or "Infinity" or "-Infinity" || (isKey && scalar[0] != '"');
+                Encoding.UTF8.GetBytes(isQuoted ? $"\"{scalar}\"" : scalar, json);
+                break;
+        }
     }
 
-    private bool TryTake(ulong length, out ReadOnlySpan<byte> bytes)
+    private static string ReadScalar(ref MessagePackReader reader, bool isKey) => reader.NextMessagePackType switch
     {
-        bool isThere = length <= (ulong)_rest.Length;
-        bytes = isThere ? _rest[..(int)length] : default;
-        _rest = _rest[bytes.Length..];
-        return isThere;
-    }
+        MessagePackType.Nil when reader.TryReadNil() => "null",
+        MessagePackType.Boolean => reader.ReadBoolean() ? "true" : "false",
+        MessagePackType.Integer when reader.NextCode == MessagePackCode.UInt64 => TextOf(reader.ReadUInt64()),
+        MessagePackType.Integer => TextOf(reader.ReadInt64()),
+        MessagePackType.Float when reader.NextCode == MessagePackCode.Float32 => TextOf(reader.ReadSingle()),
+        MessagePackType.Float => TextOf(reader.ReadDouble()),
+        MessagePackType.Binary => Base64Of(reader.ReadBytes()!.Value),
+        MessagePackType.Extension when !isKey => reader.ReadExtensionFormatHeader() switch
+        {
+            { TypeCode: ReservedMessagePackExtensionTypeCode.DateTime, Length: 4 or 8 } time => $"\"{reader.ReadDateTime(time):O}\"",
+            var other => $$"""{"extension":{{TextOf(other.TypeCode)}},"base64":{{Base64Of(reader.ReadRaw(other.Length))}}}""",
+        },
+        _ => throw new MessagePackSerializationException("JSON has no such value or key."),
+    };
 
-    // JSON has no numbers for NaN and infinity, so these become strings.
-    private readonly bool PutFloat(float number, bool isKey) => Put(number, isQuoted: isKey || !float.IsFinite(number));
+    private static string TextOf(IFormattable number) => number.ToString(null, CultureInfo.InvariantCulture);
 
-    private readonly bool PutFloat(double number, bool isKey) => Put(number, isQuoted: isKey || !double.IsFinite(number));
-
-    private readonly bool PutBase64(ReadOnlySpan<byte> bytes)
-    {
-        if (Room == 0) return true;
-        Put("\""u8);
-        bytes = bytes[..Math.Min(bytes.Length, Room)];
-        // Base64 writes 4 letters for every 3 bytes, and 4 more for a remainder.
-        System.Buffers.Text.Base64.EncodeToUtf8(bytes, _json.GetSpan((bytes.Length * 4 / 3) + 4), out _, out int length);
-        _json.Advance(length);
-        return Put("\""u8);
-    }
-
-    private readonly bool Put<T>(T number, bool isQuoted, string format = "")
-        where T : IUtf8SpanFormattable
-    {
-        Span<byte> text = stackalloc byte[40];
-        number.TryFormat(text, out int length, format, System.Globalization.CultureInfo.InvariantCulture);
-        return isQuoted ? Put("\""u8) && Put(text[..length]) && Put("\""u8) : Put(text[..length]);
-    }
-
-    // Writes nothing once the JSON has reached its limit.
-    private readonly bool Put(scoped ReadOnlySpan<byte> text)
-    {
-        if (Room > 0) _json.Write(text);
-        return true;
-    }
+    private static string Base64Of(ReadOnlySequence<byte> bytes) => $"\"{Convert.ToBase64String(bytes.FirstSpan)}\"";
 }

@@ -111,9 +111,7 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
             case ValueFormats.Json when bytes is [(byte)'"', .., (byte)'"']:
                 return HoldsInJson(term, bytes) || Compare(term, ToChars(bytes));
             case ValueFormats.MessagePack when !MessagePackJson.IsLikely(bytes):
-                return MessagePackJson.TryConvert(bytes, _unpacked, FieldReader.UnpackedBytesMax)
-                    ? HoldsInJson(term, _unpacked.WrittenSpan)
-                    : null;
+                return MessagePackJson.TryConvert(bytes, _unpacked) ? HoldsInJson(term, _unpacked.WrittenSpan) : null;
             default:
                 Span<byte> text = stackalloc byte[64];
                 return ValueFormats.TryScalar(bytes, format, text, out int length) ? Compare(term, ToChars(text[..length])) : null;

@@ -20,7 +20,7 @@ internal sealed class ValueFormats
     public const string Hex = "hex";
 
     /// <summary>The most bytes of a letter in UTF-8.</summary>
-    public const int LetterBytesMax = 4;
+    private const int LetterBytesMax = 4;
 
     /// <summary>A length for <see cref="Show"/> that cuts nothing.</summary>
     public const int NoLimit = 1 << 30;
@@ -147,9 +147,7 @@ internal sealed class ValueFormats
     }
 
     private ShownValue? ShowMessagePack(ReadOnlySpan<byte> bytes, int limit, bool hasLines) =>
-        MessagePackJson.TryConvert(bytes, _unpacked, limit + 1) // One byte beyond the limit shows that the text is cut.
-            ? ShowJson(MessagePack, _unpacked.WrittenSpan, bytes.Length, limit, hasLines)
-            : null;
+        MessagePackJson.TryConvert(bytes, _unpacked) ? ShowJson(MessagePack, _unpacked.WrittenSpan, bytes.Length, limit, hasLines) : null;
 
     /// <summary>Changes only the white space, so numbers and escapes stay as the producer wrote them.</summary>
     private ShownValue ShowJson(string format, ReadOnlySpan<byte> json, int bytes, int limit, bool hasLines)
