@@ -116,7 +116,7 @@ public sealed class ClientProperties
             char next = text[++i];
             if (next == 'u')
             {
-                string digits = text[(i + 1)..Math.Min(i + 5, text.Length)];
+                string digits = i + 4 < text.Length ? text.Substring(i + 1, 4) : "";
                 if (!ushort.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ushort code))
                     throw new FormatException("\\u needs four hexadecimal digits");
                 plain.Append((char)code);
