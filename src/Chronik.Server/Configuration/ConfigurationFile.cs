@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Chronik.Model;
 using Chronik.Server.Configuration.Hocon;
 
 namespace Chronik.Server.Configuration;

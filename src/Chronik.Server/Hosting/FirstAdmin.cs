@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using Chronik.Metadata;
-using Chronik.Model;
 using Chronik.Security;
 
 namespace Chronik.Server.Hosting;

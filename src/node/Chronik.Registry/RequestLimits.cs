@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Chronik.Broker.Schemas;
-using Chronik.Model;
 using Chronik.Schemas;
 
 namespace Chronik.Registry;

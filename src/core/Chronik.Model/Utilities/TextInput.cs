@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Chronik.Model;
+namespace Chronik;
 
 /// <summary>Turns a file into text, by .NET's reader: it follows a byte order mark, and takes all else as UTF-8.</summary>
 internal static class TextInput

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Chronik.Model;
 
 namespace Chronik.Protocol.Clients;
 

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Chronik.Client;
-using Chronik.Model;
 using Chronik.Protocol.Clients;
 using Chronik.Security;
 

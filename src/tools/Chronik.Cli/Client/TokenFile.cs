@@ -1,5 +1,4 @@
 using Chronik.Client;
-using Chronik.Model;
 using Chronik.Protocol.Clients;
 
 namespace Chronik.Cli;

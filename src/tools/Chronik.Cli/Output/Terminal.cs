@@ -1,5 +1,4 @@
 using System.Text;
-using Chronik.Model;
 
 namespace Chronik.Cli;
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using Chronik.Admin;
 using Chronik.Client;
-using Chronik.Model;
 
 namespace Chronik.Cli;
 

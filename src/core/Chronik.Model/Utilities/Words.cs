@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Chronik.Client;
+namespace Chronik;
 
 /// <summary>Writes numbers and words for people.</summary>
 internal static class Words

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Chronik.Client;
+namespace Chronik;
 
 /// <summary>Parses HOCON's sizes and durations: a number and a unit.</summary>
 internal static class HoconUnits

@@ -1,4 +1,4 @@
-namespace Chronik.Client;
+namespace Chronik;
 
 /// <summary>Writes <c>chronik</c> commands that people can paste into a POSIX shell.</summary>
 internal static class ShellCommand
