@@ -9,8 +9,7 @@ namespace Chronik.Client;
 internal sealed class BroadcastJobs(
     string topic, Func<ReadRecord, int, Func<CancellationToken, Task>> read, Traces traces, ClientTelemetry telemetry, ILogger log)
 {
-    private const double LongestPauseSeconds = 30;
-
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LongJob = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(20);
 
@@ -34,8 +33,7 @@ internal sealed class BroadcastJobs(
             stop.ThrowIfCancellationRequested();
             _whyRetrying = $"attempt {attempt} at {NameOf(record)} has failed, and all later records wait: {failure.Message}";
             log.LogWarning(failure, "The broadcast tries again: {Problem}", _whyRetrying);
-            double seconds = Math.Min(RetryTimeout.Backoff.TotalSeconds * Math.Pow(2, attempt - 1), LongestPauseSeconds);
-            await Task.Delay(TimeSpan.FromSeconds(seconds), stop);
+            await Task.Delay(ExponentialBackoff.After(attempt, RetryTimeout.Backoff, LongestPause), stop);
         }
 
         _whyRetrying = null;

@@ -17,8 +17,7 @@ internal sealed class RetryTimeout(TimeSpan limit, long? since = null)
     public static TimeSpan BackoffAfter(int failures)
     {
         const double Jitter = 0.2; // As in Kafka's clients.
-        double ms = Math.Min(Backoff.TotalMilliseconds * Math.Pow(2, Math.Max(0, failures - 1)), BackoffMax.TotalMilliseconds);
-        return TimeSpan.FromMilliseconds(ms * (1 - Jitter + (2 * Jitter * Random.Shared.NextDouble())));
+        return ExponentialBackoff.After(failures, Backoff, BackoffMax) * (1 - Jitter + (2 * Jitter * Random.Shared.NextDouble()));
     }
 
     /// <summary>Resets the time after a success.</summary>

@@ -27,8 +27,7 @@ internal sealed class FailedRecords
     public void Remove(string group, string topic, ReadRecord record) => _failures.TryRemove((group, topic, record.Partition), out _);
 
     /// <summary>How long to wait before the record is sent again: 1 s, then twice as long each time, up to 1 min.</summary>
-    public static TimeSpan PauseAfter(int failures) =>
-        TimeSpan.FromSeconds(Math.Min(LongestPause.TotalSeconds, Math.Pow(2, failures - 1)));
+    public static TimeSpan PauseAfter(int failures) => ExponentialBackoff.After(failures, TimeSpan.FromSeconds(1), LongestPause);
 
     private Failure? Find(string group, string topic, ReadRecord record) =>
         _failures.TryGetValue((group, topic, record.Partition), out Failure? last) && last.Offset == record.Offset ? last : null;

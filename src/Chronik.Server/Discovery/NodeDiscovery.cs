@@ -18,7 +18,7 @@ internal sealed class NodeDiscovery(
     private static readonly TimeSpan MaxInterval = TimeSpan.FromDays(1);
 
     private IReadOnlyList<string> _nodes = [];
-    private TimeSpan _backoff = MinInterval;
+    private int _failures;
     private string? _problem; // The last one logged; null after an answer.
 
     /// <summary>Runs until it is cancelled.</summary>
@@ -45,16 +45,14 @@ internal sealed class NodeDiscovery(
         {
             if (problem != _problem) log.LogLine(LogLevel.Warning, $"{Key}: {problem}; the node {Fallback}, and keeps asking");
             _problem = problem;
-            TimeSpan wait = _backoff;
-            _backoff = TimeSpan.FromTicks(Math.Min(2 * _backoff.Ticks, MaxBackoff.Ticks));
-            return wait;
+            return ExponentialBackoff.After(++_failures, MinInterval, MaxBackoff);
         }
 
         if (_problem is not null || !answer.Nodes.SequenceEqual(_nodes))
             log.LogLine(LogLevel.Information, $"{Key}: DNS names {string.Join(", ", answer.Nodes)}");
         _nodes = answer.Nodes;
         _problem = null;
-        _backoff = MinInterval;
+        _failures = 0;
         found([.. _nodes.Select(ClusterSettings.AddressOf)]);
         return TimeSpan.FromTicks(Math.Clamp(answer.Ttl.Ticks, MinInterval.Ticks, MaxInterval.Ticks));
     }

@@ -82,7 +82,7 @@ internal sealed class PatientStore(IObjectStore store, TimeSpan patience) : ISca
     private T Repeat<T>(Func<T> request, CancellationToken cancellation)
     {
         long? firstRefusal = null;
-        for (TimeSpan pause = patience / FirstPausesInPatience; ; pause = pause < patience / LongestPausesInPatience ? 2 * pause : pause)
+        for (int failures = 1; ; failures++)
         {
             try
             {
@@ -92,6 +92,7 @@ internal sealed class PatientStore(IObjectStore store, TimeSpan patience) : ISca
             {
                 firstRefusal ??= Stopwatch.GetTimestamp();
                 if (Stopwatch.GetElapsedTime(firstRefusal.Value) >= patience) throw;
+                TimeSpan pause = ExponentialBackoff.After(failures, patience / FirstPausesInPatience, patience / LongestPausesInPatience);
                 // The jitter spreads the requests that were refused together.
                 if (cancellation.WaitHandle.WaitOne(pause * (0.5 + (Random.Shared.NextDouble() / 2))))
                     cancellation.ThrowIfCancellationRequested();

@@ -3,11 +3,12 @@ namespace Chronik.Replication;
 /// <summary>Frees an evicted index, and decides when to build it again. Each attempt reads the whole log, so attempts get rarer.</summary>
 internal sealed class IndexEviction(GroupContext group)
 {
-    private const int PauseSecondsMax = 600;
+    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(10);
 
     private long? _evictedAt;
     private long _neededBytes;
-    private int _pauseSeconds;
+    private int _evictions;
 
     /// <summary>
     /// Clears a newly evicted index, or readmits it if the pause is over and there is room. Returns why the index is still evicted; null if
@@ -22,10 +23,11 @@ internal sealed class IndexEviction(GroupContext group)
         {
             _evictedAt = time.GetTimestamp();
             _neededBytes = index.Bytes;
-            _pauseSeconds = Math.Clamp(2 * _pauseSeconds, 1, PauseSecondsMax);
+            _evictions++;
             index.Clear();
         }
-        else if (time.GetElapsedTime(evictedAt).TotalSeconds >= _pauseSeconds && memory.HasRoomToRebuild(index.Topic, _neededBytes))
+        else if (time.GetElapsedTime(evictedAt) >= ExponentialBackoff.After(_evictions, FirstPause, LongestPause)
+            && memory.HasRoomToRebuild(index.Topic, _neededBytes))
         {
             _evictedAt = null;
             index.Readmit();
@@ -38,5 +40,5 @@ internal sealed class IndexEviction(GroupContext group)
     /// <summary>Records have left the log, so the index may fit now.</summary>
     public void LogShrank() => _neededBytes = 0;
 
-    public void IndexCompleted() => _pauseSeconds = 0;
+    public void IndexCompleted() => _evictions = 0;
 }

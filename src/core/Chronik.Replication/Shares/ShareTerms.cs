@@ -38,7 +38,8 @@ public sealed record ShareTerms
     internal long PauseAfter(int deliveries)
     {
         if (deliveries == 0) return 0;
-        long doubledMs = (long)BackoffMs << Math.Min(deliveries - 1, 31);
-        return Math.Max(BackoffMs, Math.Min(BackoffMaxMs, doubledMs));
+        TimeSpan first = TimeSpan.FromMilliseconds(BackoffMs);
+        TimeSpan longest = TimeSpan.FromMilliseconds(Math.Max(BackoffMs, BackoffMaxMs));
+        return (long)ExponentialBackoff.After(deliveries, first, longest).TotalMilliseconds;
     }
 }

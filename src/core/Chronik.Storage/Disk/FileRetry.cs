@@ -15,7 +15,6 @@ public sealed class FileRetry
     private const int DirectoryNotEmpty = unchecked((int)0x80070091); // A deleted file keeps its name while it is open.
     private const int DeletePending = unchecked((int)0x8007012F);
     private const int UserMappedFile = unchecked((int)0x800704C8);
-    private const int LongestPauseMs = 100;
 
     private readonly TimeSpan _timeout;
 
@@ -40,7 +39,7 @@ public sealed class FileRetry
     {
         if (_timeout == TimeSpan.Zero) return operation();
         long started = Stopwatch.GetTimestamp();
-        for (int pauseMs = 1; ; pauseMs = Math.Min(2 * pauseMs, LongestPauseMs))
+        for (int failures = 1; ; failures++)
         {
             try
             {
@@ -51,7 +50,7 @@ public sealed class FileRetry
                 if (Stopwatch.GetElapsedTime(started) >= _timeout) throw TimedOut(action, path, failure);
             }
 
-            Thread.Sleep(pauseMs);
+            Thread.Sleep(ExponentialBackoff.After(failures, first: TimeSpan.FromMilliseconds(1), longest: TimeSpan.FromMilliseconds(100)));
         }
     }
 

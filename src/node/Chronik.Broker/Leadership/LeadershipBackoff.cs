@@ -34,12 +34,7 @@ internal sealed class LeadershipBackoff(TimeProvider time, TimeSpan first, TimeS
     public bool IsSteady(NodeId node) =>
         _nodes.TryGetValue(node, out NodeHistory history) && HasRunFor(history, WaitAfter(history.Losses));
 
-    private TimeSpan WaitAfter(int losses)
-    {
-        TimeSpan wait = first;
-        for (int i = 1; i < losses && wait < longest; i++) wait *= 2;
-        return wait < longest ? wait : longest;
-    }
+    private TimeSpan WaitAfter(int losses) => ExponentialBackoff.After(losses, first, longest);
 
     private bool HasRunFor(NodeHistory history, TimeSpan duration) =>
         history.AliveSince is { } since && time.GetElapsedTime(since) >= duration;

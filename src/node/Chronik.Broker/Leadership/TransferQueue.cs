@@ -12,7 +12,7 @@ namespace Chronik.Broker.Leadership;
 internal sealed class TransferQueue(TimeProvider time, TimeSpan first, TimeSpan longest)
 {
     private readonly Queue<PartitionId> _waiting = [];
-    private readonly Dictionary<PartitionId, (long At, TimeSpan Wait)> _failures = [];
+    private readonly Dictionary<PartitionId, (long At, int Count)> _failures = [];
 
     public bool IsEmpty => _waiting.Count == 0;
 
@@ -32,11 +32,8 @@ internal sealed class TransferQueue(TimeProvider time, TimeSpan first, TimeSpan 
 
     public void Succeeded(PartitionId partition) => _failures.Remove(partition);
 
-    public void Failed(PartitionId partition)
-    {
-        TimeSpan wait = _failures.TryGetValue(partition, out (long At, TimeSpan Wait) last) ? last.Wait * 2 : first;
-        _failures[partition] = (time.GetTimestamp(), wait < longest ? wait : longest);
-    }
+    public void Failed(PartitionId partition) =>
+        _failures[partition] = (time.GetTimestamp(), _failures.GetValueOrDefault(partition).Count + 1);
 
     public void Clear()
     {
@@ -44,6 +41,6 @@ internal sealed class TransferQueue(TimeProvider time, TimeSpan first, TimeSpan 
         _failures.Clear();
     }
 
-    private bool IsDue(PartitionId partition) =>
-        !_failures.TryGetValue(partition, out (long At, TimeSpan Wait) last) || time.GetElapsedTime(last.At) >= last.Wait;
+    private bool IsDue(PartitionId partition) => !_failures.TryGetValue(partition, out (long At, int Count) last)
+        || time.GetElapsedTime(last.At) >= ExponentialBackoff.After(last.Count, first, longest);
 }

@@ -16,7 +16,7 @@ internal sealed class StoreDeletions(TimeProvider time, TimeSpan pauseAfterFailu
     private string? _loggedMessage;
 
     public bool MayTry(object scope) =>
-        !_failures.TryGetValue(scope, out Failure? failure) || time.GetElapsedTime(failure.At) >= failure.Pause;
+        !_failures.TryGetValue(scope, out Failure? failure) || time.GetElapsedTime(failure.At) >= PauseAfter(failure.Count);
 
     /// <summary>False when the deletion failed, or when the scope's deletions pause.</summary>
     public bool TryDelete(object scope, Action delete)
@@ -34,8 +34,7 @@ internal sealed class StoreDeletions(TimeProvider time, TimeSpan pauseAfterFailu
         {
             Failure? before = _failures.GetValueOrDefault(scope);
             bool lasts = before is not null && refused is not ObjectStoreException { IsTransient: true };
-            long ticks = lasts ? Math.Min(2 * before!.Pause.Ticks, LongestPauseFactor * pauseAfterFailure.Ticks) : pauseAfterFailure.Ticks;
-            _failures[scope] = new Failure(time.GetTimestamp(), TimeSpan.FromTicks(ticks), refused.Message);
+            _failures[scope] = new Failure(time.GetTimestamp(), lasts ? before!.Count + 1 : 1, refused.Message);
             bool isNews =
                 refused.Message != before?.Message && Interlocked.Exchange(ref _loggedMessage, refused.Message) != refused.Message;
             if (isNews)
@@ -44,5 +43,7 @@ internal sealed class StoreDeletions(TimeProvider time, TimeSpan pauseAfterFailu
         }
     }
 
-    private sealed record Failure(long At, TimeSpan Pause, string Message);
+    private TimeSpan PauseAfter(int count) => ExponentialBackoff.After(count, pauseAfterFailure, LongestPauseFactor * pauseAfterFailure);
+
+    private sealed record Failure(long At, int Count, string Message);
 }

@@ -159,9 +159,8 @@ internal sealed class JobQueue(
         lane.Backoff = limits.PauseAfterFailure;
         if (failure is ObjectStoreException refusal)
         {
-            double doubled = limits.FirstBackoff.TotalSeconds * Math.Pow(2, lane.Failures - 1);
-            double seconds = Math.Min(limits.LongestBackoff.TotalSeconds, doubled);
-            // Exponential backoff with jitter: between 50% and 100% of the pause.
+            double seconds = ExponentialBackoff.After(lane.Failures, limits.FirstBackoff, limits.LongestBackoff).TotalSeconds;
+            // Jitter: between 50% and 100% of the pause.
             lane.Backoff = TimeSpan.FromSeconds(seconds * (0.5 + (random.NextDouble() / 2)));
             if (!refusal.IsBusy || lane.Failures >= RefusalsOfBusyStore) _problems[lane] = failure.Message;
         }

@@ -48,25 +48,23 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
     /// <summary>Loads the keys now and then again, until the node stops. Logs when failures begin and end.</summary>
     public async Task RefreshAsync(Action<LogLevel, string> log, CancellationToken stopping)
     {
-        TimeSpan? backoff = null;
+        int failures = 0;
         while (!stopping.IsCancellationRequested)
         {
             await StartOrJoinLoad().ConfigureAwait(false);
             if (stopping.IsCancellationRequested) return;
             Loaded loaded = _loaded;
-            if (loaded.Problem is null && backoff is not null) log(LogLevel.Information, $"the keys of {location} are loaded");
-            if (loaded.Problem is not null && backoff is null)
+            if (loaded.Problem is null && failures > 0) log(LogLevel.Information, $"the keys of {location} are loaded");
+            if (loaded.Problem is not null && failures == 0)
             {
                 string meanwhile = loaded.Keys.Count > 0 ? "the former keys stay" : "no client can log in with a token";
                 log(LogLevel.Warning, $"{loaded.Problem}; this node tries again, and {meanwhile} until then");
             }
 
-            if (loaded.Problem is null) backoff = null;
-            else backoff = Shorter(backoff is { } previous ? 2 * previous : FirstBackoff, MaxBackoff);
-            await Task.Delay(backoff ?? RefreshInterval, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            failures = loaded.Problem is null ? 0 : failures + 1;
+            TimeSpan pause = failures == 0 ? RefreshInterval : ExponentialBackoff.After(failures, FirstBackoff, MaxBackoff);
+            await Task.Delay(pause, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-
-        static TimeSpan Shorter(TimeSpan first, TimeSpan second) => first < second ? first : second;
     }
 
     /// <summary>All keys. Waits a few seconds for new ones if a key is not known, unless the issuer is known to fail.</summary>

@@ -17,6 +17,7 @@ internal sealed class PartitionCopy(ImportRoute route)
     private static readonly TimeSpan LongestBackoff = 16 * FirstBackoff;
     private static readonly TimeSpan LongTransaction = TimeSpan.FromSeconds(10);
 
+    private int _failures; // In a row, before the current attempt.
     public ImportRoute Route => route;
 
     public TopicPartition Name => route.Name;
@@ -72,7 +73,7 @@ internal sealed class PartitionCopy(ImportRoute route)
     public string? Problem { get; private set; }
 
     /// <summary>The pause after a failure. It grows, because each refused attempt fetches a whole batch from the source again.</summary>
-    public TimeSpan Backoff { get; private set; } = FirstBackoff;
+    public TimeSpan Backoff => ExponentialBackoff.After(_failures + 1, FirstBackoff, LongestBackoff);
 
     public Deadline RetryAt { get; private set; }
 
@@ -100,8 +101,7 @@ internal sealed class PartitionCopy(ImportRoute route)
 
     public void BeginAttempt()
     {
-        if (Problem is null) Backoff = FirstBackoff;
-        else if (Backoff < LongestBackoff) Backoff *= 2;
+        _failures = Problem is null ? 0 : _failures + 1;
         Problem = null;
     }
 
