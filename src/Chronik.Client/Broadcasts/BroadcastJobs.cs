@@ -11,15 +11,14 @@ internal sealed class BroadcastJobs(
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LongJob = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(20);
 
+    private readonly LogLimiter _unreadableLines = new(TimeProvider.System, TimeSpan.FromSeconds(20));
     private readonly SiblingLog _siblings = new("broadcast", topic, log.Inform);
     private volatile ReadRecord? _running;
     private volatile string? _whyRetrying;
     private volatile string? _whyIncomplete;
     private long _began;
     private long _unreadableCount;
-    private Deadline _nextUnreadableLog;
 
     /// <summary>Null while records get handled, and none was unreadable. Thread-safe.</summary>
     public string? Problem => _whyRetrying ?? WhyHeldUp() ?? _whyIncomplete;
@@ -74,9 +73,7 @@ internal sealed class BroadcastJobs(
     private void OnUnreadable(ReadRecord record, Exception failure)
     {
         _whyIncomplete = $"unreadable records are skipped, {++_unreadableCount} so far. The last is {NameOf(record)}: {failure.Message}";
-        if (!_nextUnreadableLog.HasPassed) return;
-        _nextUnreadableLog = Deadline.In(LogInterval);
-        log.LogError(failure, "The broadcast is incomplete: {Problem}", _whyIncomplete);
+        if (_unreadableLines.Allows()) log.LogError(failure, "The broadcast is incomplete: {Problem}", _whyIncomplete);
     }
 
     private string? WhyHeldUp() => _running is { } record && Stopwatch.GetElapsedTime(Volatile.Read(ref _began)) > LongJob

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Chronik.Broker.Operations;
 using Chronik.Model;
 using Chronik.Server.Configuration;
@@ -16,7 +15,7 @@ internal static class HostStorage
     public static NodeStorage Open(
         ChronikOptions options, StorageOptions storageOptions, WatchedDisk disk, TimeProvider time, BufferPool buffers, ILogger log)
     {
-        long loggedAt = Stopwatch.GetTimestamp();
+        LogLimiter progress = LogLimiter.ForProgress(TimeProvider.System, ProgressInterval);
         try
         {
             NodeStorage storage = OpenFolder();
@@ -55,8 +54,7 @@ internal static class HostStorage
 
             NodeStorage OpenFolder() => NodeStorage.Open(storageOptions, options.NodeId, null, disk, buffers, time, step =>
             {
-                if (Stopwatch.GetElapsedTime(loggedAt) <= ProgressInterval) return;
-                loggedAt = Stopwatch.GetTimestamp();
+                if (!progress.Allows()) return;
                 log.LogLine(LogLevel.Information, $"reading the write-ahead log, {step.BytesRead >> 20} of {step.BytesTotal >> 20} MiB");
             });
         }

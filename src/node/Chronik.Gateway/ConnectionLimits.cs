@@ -20,13 +20,11 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
     /// <summary>A refused connection is closed after this time at the latest, because it needs a file descriptor until then.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
-
     private readonly Lock _lock = new();
     private readonly Dictionary<string, int> _openByHost = []; // The number of open connections.
+    private readonly LogLimiter _addressWarnings = new(services.Time, TimeSpan.FromMinutes(1));
     private long _openBytes;
     private bool _hasWarnedFull; // True after the warning, until there is room again.
-    private long? _warnedAt; // Of the last warning about a single address.
 
     private ConnectionSettings Settings => services.Settings.Connections;
 
@@ -98,14 +96,7 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
 
     private void WarnAboutAddress(ConnectionContext connection, int max)
     {
-        lock (_lock)
-        {
-            long now = services.Time.GetTimestamp();
-            if (_warnedAt is { } at && services.Time.GetElapsedTime(at, now) < RepeatInterval) return;
-            _warnedAt = now;
-        }
-
-        Log.TooManyOfAddress(services.Log, connection.RemoteEndPoint, max);
+        if (_addressWarnings.Allows()) Log.TooManyOfAddress(services.Log, connection.RemoteEndPoint, max);
     }
 
     /// <summary>The setting <paramref name="Key"/> = <paramref name="Limit"/> allows <paramref name="Max"/> connections.</summary>

@@ -11,7 +11,7 @@ namespace Chronik.Storage;
 /// <param name="wake">Makes the maintenance thread run.</param>
 internal sealed class StuckEntries(StorageOptions options, Wal wal, DiskSpace space, Action wake)
 {
-    private const int WarningIntervalMs = 60_000;
+    private readonly LogLimiter _warnings = new(TimeProvider.System, TimeSpan.FromMinutes(1));
 
     // Copies make other entries old. So each new file pays only for copies of a quarter of its size, and copies alone soon end.
     private readonly long _budgetPerFile = options.WalFileBytes / 4;
@@ -21,7 +21,6 @@ internal sealed class StuckEntries(StorageOptions options, Wal wal, DiskSpace sp
     private readonly Dictionary<PartitionId, Action<Exception?>?> _requested = []; // The waiting partitions whose replica has stopped.
     private long _budget; // May become negative, so that a large partition gets its turn, too.
     private long _paidGeneration;
-    private long _nextWarningMs;
     private int _writing;
     private bool _wasFull;
 
@@ -117,9 +116,7 @@ internal sealed class StuckEntries(StorageOptions options, Wal wal, DiskSpace sp
 
     private void Warn(string reason)
     {
-        if (Environment.TickCount64 < _nextWarningMs) return;
-        _nextWarningMs = Environment.TickCount64 + WarningIntervalMs;
-        Skipped?.Invoke(reason);
+        if (_warnings.Allows()) Skipped?.Invoke(reason);
     }
 
     private void OnWritten(Exception? failure)

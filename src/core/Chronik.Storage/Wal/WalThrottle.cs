@@ -9,17 +9,16 @@ namespace Chronik.Storage;
 internal sealed class WalThrottle(StorageOptions options, WalIndex index, WalQueue queue, StorageMeters meters)
 {
     private const int AveragedRounds = 4;
-    private const int WarningIntervalMs = 60_000;
 
     // Votes and deletions share the WAL, and checkpoints may depend on them. So the writer never stops altogether.
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
 
+    private readonly LogLimiter _warnings = new(TimeProvider.System, TimeSpan.FromMinutes(1));
     private readonly long _usualBytes = SaturatingSum(options.WalMaxBytes, 2 * options.WalFileBytes);
     private readonly Lock _lock = new();
     private TimeSpan _checkpointTime; // A moving average.
     private long _roundBytes; // What the writer's last round has written.
     private long _roundEndedAt; // A timestamp, after any pause.
-    private long _nextWarningMs;
 
     /// <summary>Raised with the reason while writes are slowed down, at most once a minute.</summary>
     public event Action<string>? Throttled;
@@ -63,12 +62,7 @@ internal sealed class WalThrottle(StorageOptions options, WalIndex index, WalQue
         {
             pause = TimeSpan.FromMilliseconds(Math.Ceiling(pause.TotalMilliseconds)); // A wait would drop the fraction.
             meters.RecordThrottle(pause);
-            if (Environment.TickCount64 >= _nextWarningMs)
-            {
-                _nextWarningMs = Environment.TickCount64 + WarningIntervalMs;
-                Throttled?.Invoke(Reason);
-            }
-
+            if (_warnings.Allows()) Throttled?.Invoke(Reason);
             queue.Pause(pause);
         }
 

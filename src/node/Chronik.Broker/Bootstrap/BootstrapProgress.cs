@@ -10,14 +10,13 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
 
     private readonly HashSet<Address> _resolving = [];
     private readonly Dictionary<Address, string> _unresolved = []; // Seed nodes whose names could not be resolved, with the error.
-    private long _reportedAt = setup.Node.Time.GetTimestamp();
+    private readonly LogLimiter _lines = LogLimiter.ForProgress(setup.Node.Time, Interval);
 
     /// <param name="self">This node's introduction.</param>
     /// <param name="knowsEarlierMembers">True when all nodes are known that joined before this one.</param>
     public void Report(NodeInfo self, bool knowsEarlierMembers)
     {
-        if (setup.Node.Time.GetElapsedTime(_reportedAt) < Interval) return;
-        _reportedAt = setup.Node.Time.GetTimestamp();
+        if (!_lines.Allows()) return;
         if (self.NeedsMigration)
         {
             setup.Progress(migration.Progress);

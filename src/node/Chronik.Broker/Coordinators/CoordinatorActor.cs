@@ -14,14 +14,13 @@ namespace Chronik.Broker.Coordinators;
 /// </remarks>
 internal abstract class CoordinatorActor : UntypedActor, IWithTimers
 {
-    private static readonly TimeSpan RefusalLogInterval = TimeSpan.FromSeconds(10);
-
     private readonly HashSet<PendingRequest> _waiting = [];
-    private long _refusalLoggedAt;
+    private readonly LogLimiter _refusalLines;
 
     protected CoordinatorActor(NodeContext node, Partition partition, long cutBytes)
     {
         Partition = partition;
+        _refusalLines = new LogLimiter(node.Time, TimeSpan.FromSeconds(10));
         Log = new CoordinatorLog(node, partition, this, Self, Logger, cutBytes);
     }
 
@@ -98,8 +97,7 @@ internal abstract class CoordinatorActor : UntypedActor, IWithTimers
 
     private void LogRefusal(ICoordinatorRequest request, string refusal)
     {
-        if (NowMs - _refusalLoggedAt < RefusalLogInterval.TotalMilliseconds) return;
-        _refusalLoggedAt = NowMs;
+        if (!_refusalLines.Allows()) return;
         string what = request is GroupRequest group ? $"{group.Request.ApiKey} of {group.Origin.ClientId}" : "a new transactional id";
         Logger.Warning("{0} refused: {1}", what, refusal);
     }

@@ -9,14 +9,8 @@ namespace Chronik.Broker.ObjectStore;
 /// <summary>Reads an object with records from the store, within a time limit, and logs why that fails. Thread-safe.</summary>
 internal sealed class RangeReader(ObjectStoreOptions options, IObjectStore store, TimeProvider time, ILoggingAdapter logger) : IDisposable
 {
-    private const int MaxRememberedProblems = 100;
-
-    // The same problem is logged at most once in this time.
-    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
-
     private readonly CancellationTokenSource _stop = new();
-    private readonly Lock _lock = new();
-    private readonly Dictionary<string, long> _loggedAt = []; // Logged problems, with the time.
+    private readonly LogLimiter _problems = new(time, TimeSpan.FromMinutes(1), linesMax: 100);
 
     /// <summary>Reads the whole object. Blocks. Never fails.</summary>
     /// <param name="name">The partition, for the log.</param>
@@ -61,16 +55,7 @@ internal sealed class RangeReader(ObjectStoreOptions options, IObjectStore store
 
     private RangeRead Fail(string trouble)
     {
-        long now = time.GetTimestamp();
-        bool shouldLog;
-        lock (_lock)
-        {
-            shouldLog = !_loggedAt.TryGetValue(trouble, out long at) || time.GetElapsedTime(at, now) >= LogInterval;
-            if (_loggedAt.Count >= MaxRememberedProblems) _loggedAt.Clear();
-            if (shouldLog) _loggedAt[trouble] = now;
-        }
-
-        if (shouldLog && !_stop.IsCancellationRequested) logger.Warning("{0}", trouble);
-        return new RangeRead(null, trouble, now);
+        if (_problems.Allows(trouble) && !_stop.IsCancellationRequested) logger.Warning("{0}", trouble);
+        return new RangeRead(null, trouble, time.GetTimestamp());
     }
 }

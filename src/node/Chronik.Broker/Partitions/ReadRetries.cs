@@ -50,14 +50,13 @@ internal sealed class ReadRetries(TimeProvider time, ILoggingAdapter logger)
     private LogCondition Check(TopicPartition name, PartitionLog log)
     {
         long pieceBegan = time.GetTimestamp();
-        long loggedAt = pieceBegan;
+        LogLimiter progress = LogLimiter.ForProgress(time, ProgressInterval);
         return log.FailedReads.CheckLog(bytes =>
         {
             TimeSpan took = time.GetElapsedTime(pieceBegan);
             Thread.Sleep(took < LongestPause ? took : LongestPause);
             pieceBegan = time.GetTimestamp();
-            if (time.GetElapsedTime(loggedAt) < ProgressInterval) return;
-            loggedAt = pieceBegan;
+            if (!progress.Allows()) return;
             logger.Info("{0} is being checked after a read error: {1} of {2} MiB are intact", name, bytes >> 20, log.SizeBytes >> 20);
         });
     }

@@ -73,16 +73,14 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, Func<Task<
     private async Task<string?> ReadAsync(TopicImage topic, int skippedIds)
     {
         if (_reader?.Topic != topic.Id.Value) _reader = new SchemaLogReader(topic.Id.Value, line => logger.Warning("{0}", line));
-        long reportedAt = node.Time.GetTimestamp();
+        LogLimiter progress = LogLimiter.ForProgress(node.Time, ProgressInterval);
         while (true)
         {
             SchemaPage page = await log.ReadAsync(new ReadSchemas(_reader.Topic, _reader.Next));
             if (page.Failure is not null) return page.Failure;
             bool hasReachedEnd = _reader.ApplyPage(page);
             if (hasReachedEnd) break;
-            if (node.Time.GetElapsedTime(reportedAt) < ProgressInterval) continue;
-            logger.Info("reading {0}: offset {1} of {2}", topic.Name, _reader.Next, page.End);
-            reportedAt = node.Time.GetTimestamp();
+            if (progress.Allows()) logger.Info("reading {0}: offset {1} of {2}", topic.Name, _reader.Next, page.End);
         }
 
         _state = new RegistryState(_reader.SetSkippedIds(skippedIds), topic, _reader.Next);

@@ -22,12 +22,7 @@ public sealed partial class AuditLog(ILogger log, TimeProvider time)
     private const int NameMax = 250; // Letters; the longest name of a topic has 249.
     private const int ChangeMax = 1_000;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
-
-    private readonly Lock _lock = new();
-    private readonly HashSet<(string Principal, string Host, AclOperation, AclResourceType, string Name)> _loggedRefusals = [];
-    private long _intervalStart = time.GetTimestamp();
-    private long _omitted; // How many refusals were not logged because there were too many.
+    private readonly LogLimiter _refusals = new(time, TimeSpan.FromMinutes(1), RefusalsMax);
 
     /// <summary>The reason is an <see cref="AclDecision"/> or a text. It becomes a text only if the refusal is logged.</summary>
     internal void Refused<TReason>(
@@ -36,26 +31,8 @@ public sealed partial class AuditLog(ILogger log, TimeProvider time)
         if (!log.IsEnabled(LogLevel.Warning)) return;
         string principal = Sanitize(client.Principal.Text, NameMax);
         string shown = Sanitize(name, NameMax);
-        lock (_lock)
-        {
-            if (time.GetElapsedTime(_intervalStart) >= Interval)
-            {
-                if (_omitted > 0) LogLeft(log, _omitted);
-                _loggedRefusals.Clear();
-                _omitted = 0;
-                _intervalStart = time.GetTimestamp();
-            }
-
-            if (_loggedRefusals.Contains((principal, client.Host, operation, type, shown))) return;
-            if (_loggedRefusals.Count == RefusalsMax)
-            {
-                _omitted++;
-                return;
-            }
-
-            _loggedRefusals.Add((principal, client.Host, operation, type, shown));
-        }
-
+        if (!_refusals.Allows((principal, client.Host, operation, type, shown), out long omitted)) return;
+        if (omitted > 0) LogLeft(log, omitted);
         string outcome = isOnlyLogged ? "would be refused" : "refused";
         LogRefused(log, outcome, principal, client.Host, operation.Text(), type.Text(), shown, $"{reason}");
     }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Chronik.Security;
 using Microsoft.Extensions.Logging;
@@ -14,20 +13,19 @@ internal sealed partial class LoginLog(ILogger log, TimeProvider time)
 {
     private const int LinesMax = 10_000;
 
-    private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
-
-    private readonly ConcurrentDictionary<(string Who, string What), long> _logged = new();
+    private readonly LogLimiter _logins = new(time, TimeSpan.FromMinutes(1), LinesMax);
+    private readonly LogLimiter _failures = new(time, TimeSpan.FromMinutes(1), LinesMax);
 
     public void Succeeded(Client client, string mechanism)
     {
-        if (!IsRepeated(($"{client.Principal} {client.Host}", mechanism))) LogSucceeded(log, client.Principal, client.Host, mechanism);
+        if (_logins.Allows((client.Principal.Text, client.Host, mechanism))) LogSucceeded(log, client.Principal, client.Host, mechanism);
     }
 
     /// <param name="client">The client, as far as it is known.</param>
     /// <param name="reason">On one line, and without secrets.</param>
     public void Failed(Client client, string reason)
     {
-        if (!IsRepeated((client.Host, NameOrNumber().Replace(reason, "")))) LogFailed(log, client.Host, reason);
+        if (_failures.Allows((client.Host, NameOrNumber().Replace(reason, "")))) LogFailed(log, client.Host, reason);
     }
 
     /// <summary>
@@ -36,15 +34,6 @@ internal sealed partial class LoginLog(ILogger log, TimeProvider time)
     /// </summary>
     [GeneratedRegex(@"'.*'|(?<= )-?[0-9]+")]
     private static partial Regex NameOrNumber();
-
-    private bool IsRepeated((string Who, string What) line)
-    {
-        long now = time.GetTimestamp();
-        if (_logged.TryGetValue(line, out long at) && time.GetElapsedTime(at, now) < RepeatInterval) return true;
-        if (_logged.Count >= LinesMax) _logged.Clear();
-        _logged[line] = now;
-        return false;
-    }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{Principal} logged in from {Host} with {Mechanism}")]
     private static partial void LogSucceeded(ILogger log, Principal principal, string host, string mechanism);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Chronik.Model;
 
 namespace Chronik.Gateway.FatalAnswers;
@@ -13,38 +14,12 @@ internal sealed class FatalAnswerLimit(TimeProvider time)
 
     public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
-    private readonly Lock _lock = new();
-    private readonly Dictionary<KafkaError, Lines> _lines = [];
+    private readonly ConcurrentDictionary<KafkaError, LogLimiter> _limiters = [];
 
     /// <summary>True if the answer may be logged.</summary>
     /// <param name="error">The answer's error.</param>
     /// <param name="subject">Whom the answer is about.</param>
     /// <param name="omitted">How many answers with this error were not logged since the last one that was.</param>
-    public bool Allows(KafkaError error, string subject, out long omitted)
-    {
-        lock (_lock)
-        {
-            if (!_lines.TryGetValue(error, out Lines? lines))
-            {
-                lines = new Lines();
-                _lines.Add(error, lines);
-            }
-
-            if (time.GetElapsedTime(lines.Since) >= Interval) lines.Subjects.Clear();
-            if (lines.Subjects.Count == 0) lines.Since = time.GetTimestamp();
-            bool allows = lines.Subjects.Count < LinesMax && lines.Subjects.Add(subject);
-            omitted = lines.Omitted;
-            lines.Omitted = allows ? 0 : omitted + 1;
-            return allows;
-        }
-    }
-
-    private sealed class Lines
-    {
-        public HashSet<string> Subjects { get; } = new(StringComparer.Ordinal);
-
-        public long Since { get; set; }
-
-        public long Omitted { get; set; }
-    }
+    public bool Allows(KafkaError error, string subject, out long omitted) =>
+        _limiters.GetOrAdd(error, _ => new(time, Interval, LinesMax) { CountsRepeats = true }).Allows(subject, out omitted);
 }

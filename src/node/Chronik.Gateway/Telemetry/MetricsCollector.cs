@@ -22,15 +22,14 @@ internal sealed class MetricsCollector
 {
     private const int AnswerBytesMax = 1 << 20;
     private const int ConnectionsMax = 4;
-    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
 
     private readonly ClientMetricsSettings _settings;
     private readonly Uri _address;
     private readonly ILogger _log;
     private readonly TimeProvider _time;
     private readonly HttpClient _http;
+    private readonly LogLimiter _failureLines;
     private int _reportsInFlight;
-    private long _loggedAt;
     private long _pausedUntil = long.MinValue; // A timestamp.
 
     public MetricsCollector(ClientMetricsSettings settings, ILogger log, TimeProvider time)
@@ -38,6 +37,7 @@ internal sealed class MetricsCollector
         _settings = settings;
         _log = log;
         _time = time;
+        _failureLines = new LogLimiter(time, TimeSpan.FromMinutes(1));
         _address = AddressOf(settings);
         _http = new HttpClient(HandlerOf(settings)) { Timeout = settings.Timeout, MaxResponseContentBufferSize = AnswerBytesMax };
     }
@@ -146,9 +146,6 @@ internal sealed class MetricsCollector
 
     private void LogFailure(string reason)
     {
-        long now = _time.GetTimestamp();
-        long before = Interlocked.Read(ref _loggedAt);
-        if (before != 0 && _time.GetElapsedTime(before, now) < LogInterval) return;
-        if (Interlocked.CompareExchange(ref _loggedAt, now, before) == before) Log.MetricsNotPassedOn(_log, _settings.Endpoint, reason);
+        if (_failureLines.Allows()) Log.MetricsNotPassedOn(_log, _settings.Endpoint, reason);
     }
 }

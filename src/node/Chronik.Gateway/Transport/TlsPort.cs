@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Security;
@@ -25,14 +24,12 @@ namespace Chronik.Gateway.Tls;
 public sealed class TlsPort(CertificateStore certificates, TlsSettings settings, string? protocol, ILogger log)
 {
     private const int BufferBytes = 32 << 10; // Two TLS records.
-    private const int ReportsMax = 1_000;
 
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ClosingTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
     private static readonly StreamPipeWriterOptions Writing = new(minimumBufferSize: BufferBytes, leaveOpen: true);
 
-    private readonly ConcurrentDictionary<(IPAddress? Client, string Reason), long> _reported = new();
+    private readonly LogLimiter _reports = new(TimeProvider.System, TimeSpan.FromMinutes(1));
 
     /// <summary>A connection middleware.</summary>
     public ConnectionDelegate Secure(ConnectionDelegate next) => connection => ServeAsync(connection, next);
@@ -96,12 +93,8 @@ public sealed class TlsPort(CertificateStore certificates, TlsSettings settings,
     /// <summary>Logs each reason once a minute for each address, because some clients reconnect many times a second.</summary>
     private void Report(ConnectionContext connection, string reason)
     {
-        (IPAddress?, string) key = ((connection.RemoteEndPoint as IPEndPoint)?.Address, reason);
-        long now = Environment.TickCount64;
-        if (_reported.TryGetValue(key, out long at) && now - at < ReportInterval.TotalMilliseconds) return;
-        if (_reported.Count >= ReportsMax) _reported.Clear();
-        _reported[key] = now;
-        Log.Foreign(log, connection.RemoteEndPoint, reason);
+        IPAddress? client = (connection.RemoteEndPoint as IPEndPoint)?.Address;
+        if (_reports.Allows((client, reason))) Log.Foreign(log, connection.RemoteEndPoint, reason);
     }
 
     /// <summary>On Linux, OpenSSL's reason is in the innermost exception: error:0A000418:SSL routines::tlsv1 alert unknown ca.</summary>
