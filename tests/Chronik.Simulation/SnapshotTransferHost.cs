@@ -20,7 +20,7 @@ internal sealed class SnapshotTransferHost : ISnapshotTransfer, ISnapshotEffects
         Later(0, _endpoint.Start);
     }
 
-    TokenBucket? ISnapshotEffects.Throttle => null;
+    RateLimit? ISnapshotEffects.Throttle => null;
 
     public void Tell(ISnapshotInput input)
     {

@@ -74,7 +74,7 @@ public sealed class ObjectStoreCatchUpTests
         cluster[Third].Metadata.Set(throttled, new KafkaOffset(1));
         cluster.Isolate(Third, isCut: false);
 
-        TokenBucket bucket = cluster[Third].Context.Throttle.FindReceiveLimit(throttled, Third, third.Name)!;
+        RateLimit bucket = cluster[Third].Context.Throttle.FindReceiveLimit(throttled, Third, third.Name)!;
         await Eventually.TrueAsync(() => bucket.TakeOrGetDelay(0) > TimeSpan.Zero);
         await cluster.ProduceAllAsync(values, 1);
         Assert.InRange(_store.Calls - before, 1, 2); // The next object is read while the first one waits.

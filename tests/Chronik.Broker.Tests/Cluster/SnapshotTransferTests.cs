@@ -200,7 +200,7 @@ public sealed class SnapshotTransferTests
         bool IsInDebt(ClusterNode node)
         {
             ReplicationThrottle throttle = node.Context.Throttle;
-            TokenBucket? bucket =
+            RateLimit? bucket =
                 throttle.FindSendLimit(throttled, node.Id, third.Name) ?? throttle.FindReceiveLimit(throttled, node.Id, third.Name);
             return bucket!.TakeOrGetDelay(0) > TimeSpan.Zero;
         }

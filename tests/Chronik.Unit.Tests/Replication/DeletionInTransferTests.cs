@@ -129,7 +129,7 @@ public sealed class DeletionInTransferTests : IDisposable
     {
         private readonly BufferPool _pool = new();
 
-        public TokenBucket? Throttle => null;
+        public RateLimit? Throttle => null;
 
         public KafkaOffset End { get; private set; }
 

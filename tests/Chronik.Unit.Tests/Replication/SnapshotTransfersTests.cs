@@ -144,7 +144,7 @@ public sealed class SnapshotTransfersTests
     [Fact]
     public void A_token_bucket_limits_the_rate_for_any_chunk_size()
     {
-        TokenBucket bucket = new(1_000_000, _time);
+        RateLimit bucket = new(1_000_000, _time);
         long passed = 0;
         for (int step = 0; step < 10_000; step++)
         {
@@ -154,13 +154,13 @@ public sealed class SnapshotTransfersTests
 
         Assert.InRange(passed, 10_000_000, 10_000_000 + 100_000 + (256 << 10));
         Assert.True(bucket.TakeOrGetDelay(1 << 20) is var wait && (wait > TimeSpan.Zero || bucket.TakeOrGetDelay(1) > TimeSpan.Zero));
-        Assert.Equal(TimeSpan.Zero, new TokenBucket(0, _time).TakeOrGetDelay(int.MaxValue));
+        Assert.Equal(TimeSpan.Zero, new RateLimit(0, _time).TakeOrGetDelay(int.MaxValue));
     }
 
     [Fact]
     public void A_token_bucket_has_tokens_after_the_announced_wait()
     {
-        TokenBucket bucket = new(1_000, _time);
+        RateLimit bucket = new(1_000, _time);
         Assert.Equal(TimeSpan.Zero, bucket.TakeOrGetDelay(5_000));
         TimeSpan wait = bucket.TakeOrGetDelay(1);
         Assert.InRange(wait, TimeSpan.FromSeconds(4.8), TimeSpan.FromSeconds(5));

@@ -27,7 +27,7 @@ internal abstract class SnapshotEndpoint : IDisposable
 internal interface ISnapshotEffects
 {
     /// <summary>Kafka's limit on how fast this replica is filled; null if there is none. It may change at any time.</summary>
-    TokenBucket? Throttle { get; }
+    RateLimit? Throttle { get; }
 
     bool HasStore => false;
 

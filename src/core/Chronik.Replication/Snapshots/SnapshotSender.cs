@@ -309,7 +309,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private bool TryAcquireQuota(SnapshotMessage message)
     {
         // Taking 0 bytes only asks for the throttle's delay. The throttle is charged once the node's limit has allowed the message, too.
-        TokenBucket? throttle = _effects.Throttle;
+        RateLimit? throttle = _effects.Throttle;
         TimeSpan wait = throttle?.TakeOrGetDelay(0) ?? TimeSpan.Zero;
         if (wait == TimeSpan.Zero) wait = _node.Snapshots.RateLimiter.TakeOrGetDelay(message.Payload.Length);
         if (wait == TimeSpan.Zero)

@@ -30,7 +30,7 @@ internal sealed class SnapshotTransfers : IDisposable
         _maxSending = limits.SnapshotsAtOnce;
         _windowBytes = limits.SnapshotWindow;
         Time = time;
-        RateLimiter = new TokenBucket(limits.SnapshotRate, time);
+        RateLimiter = new RateLimit(limits.SnapshotRate, time);
         _endedTransfers = new CounterFamily(
             _meter, "chronik.snapshot.transfers", "{transfer}", "Snapshots sent and received that have ended, by outcome: done, cut-off.",
             "direction", "outcome");
@@ -61,7 +61,7 @@ internal sealed class SnapshotTransfers : IDisposable
     }
 
     /// <summary>The limit for all senders of the node together.</summary>
-    public TokenBucket RateLimiter { get; }
+    public RateLimit RateLimiter { get; }
 
     public TimeProvider Time { get; }
 

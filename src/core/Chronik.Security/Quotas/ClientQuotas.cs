@@ -11,6 +11,7 @@ namespace Chronik.Security;
 public sealed class ClientQuotas
 {
     private const long SweepMs = 60_000;
+    private const int MutationBurstSeconds = 11;
 
     /// <summary>A pause for too much processing time is at most this long, so that a client does not time out.</summary>
     private const long RequestDelayMaxMs = 1000;
@@ -86,7 +87,7 @@ public sealed class ClientQuotas
     {
         if (QuotaRules.Find(image, QuotaKeys.ControllerMutationRate, user, clientId) is not { } quota) return 0;
         Sweep(nowMs);
-        TokenBucket bucket = _mutations.GetOrAdd(quota.SharedBy, _ => new TokenBucket());
+        TokenBucket bucket = _mutations.GetOrAdd(quota.SharedBy, _ => new TokenBucket(MutationBurstSeconds));
         lock (bucket)
         {
             long delay = isStrict ? bucket.DelayMs(quota.Limit, nowMs) : 0;

@@ -30,7 +30,7 @@ internal sealed class Compactor : IDisposable
     private readonly NodeContext _node;
     private readonly LocalPartitions _partitions;
     private readonly ILoggingAdapter _logger;
-    private readonly TokenBucket _rate;
+    private readonly RateLimit _rate;
     private readonly WalPurges _purges;
     private readonly SetAsideErasures _setAside;
     private readonly CancellationTokenSource _stop;
@@ -45,7 +45,7 @@ internal sealed class Compactor : IDisposable
         _node = node;
         _partitions = partitions;
         _logger = Logging.GetLogger(system, typeof(Compactor));
-        _rate = new TokenBucket(node.Limits.CompactionRate, node.Time);
+        _rate = new RateLimit(node.Limits.CompactionRate, node.Time);
         _purges = new WalPurges(node.Storage, node.Time);
         _setAside = new SetAsideErasures(node, partitions, _logger);
         _stop = CancellationTokenSource.CreateLinkedTokenSource(node.Workers.Stopping);

@@ -25,7 +25,7 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
 
     private readonly NodeContext _node;
     private readonly LocalPartitions _partitions;
-    private readonly TokenBucket _rate;
+    private readonly RateLimit _rate;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly Queue<Partition> _unchecked = new();
     private Partition? _partition;
@@ -38,7 +38,7 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
     {
         _node = node;
         _partitions = partitions;
-        _rate = new TokenBucket(node.Limits.ScrubRate, node.Time);
+        _rate = new RateLimit(node.Limits.ScrubRate, node.Time);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;

@@ -146,7 +146,7 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
 
     void IReplicaEffects.Log(string line) => context.GetLogger().Info("{0}", line);
 
-    private SnapshotChild StartSnapshot(Func<TokenBucket?> throttle, Func<ISnapshotEffects, SnapshotEndpoint> make)
+    private SnapshotChild StartSnapshot(Func<RateLimit?> throttle, Func<ISnapshotEffects, SnapshotEndpoint> make)
     {
         Props props = Props.Create(() => new SnapshotActor(node, spec.Group, throttle, make)).WithDispatcher(SnapshotActor.Dispatcher);
         return new SnapshotChild(context.ActorOf(props, $"snapshot-{++_snapshotActorCount}"), context);

@@ -10,19 +10,19 @@ namespace Chronik.Broker.Partitions;
 /// </summary>
 internal sealed class ReplicationThrottle(TimeProvider time)
 {
-    private readonly TokenBucket _sent = new(0, time);
-    private readonly TokenBucket _received = new(0, time);
+    private readonly RateLimit _sent = new(0, time);
+    private readonly RateLimit _received = new(0, time);
 
     /// <summary>Returns the limit for data that this broker's leader sends to replicas that catch up; null without a limit.</summary>
-    public TokenBucket? FindSendLimit(MetadataImage image, NodeId self, TopicPartition partition) =>
+    public RateLimit? FindSendLimit(MetadataImage image, NodeId self, TopicPartition partition) =>
         Find(image, self, partition, TopicConfigs.LeaderThrottledReplicas, BrokerConfigs.LeaderThrottledRate, _sent);
 
     /// <summary>Returns the limit for data that this broker's replica receives while it catches up; null without a limit.</summary>
-    public TokenBucket? FindReceiveLimit(MetadataImage image, NodeId self, TopicPartition partition) =>
+    public RateLimit? FindReceiveLimit(MetadataImage image, NodeId self, TopicPartition partition) =>
         Find(image, self, partition, TopicConfigs.FollowerThrottledReplicas, BrokerConfigs.FollowerThrottledRate, _received);
 
-    private static TokenBucket? Find(
-        MetadataImage image, NodeId self, TopicPartition partition, string replicasKey, string rateKey, TokenBucket bucket)
+    private static RateLimit? Find(
+        MetadataImage image, NodeId self, TopicPartition partition, string replicasKey, string rateKey, RateLimit bucket)
     {
         if (!image.Topics.TryGetValue(partition.Topic, out TopicImage? topic)) return null;
         if (!TopicConfigs.IsThrottled(topic, replicasKey, partition.Partition, self)) return null;

@@ -24,13 +24,13 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers, ISnapshotEffect
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly NodeContext _node;
     private readonly PartitionId _partitionId;
-    private readonly Func<TokenBucket?> _throttle;
+    private readonly Func<RateLimit?> _throttle;
     private readonly IActorRef _self;
     private readonly SnapshotEndpoint _endpoint;
     private ITimer? _continueTimer; // Uses the clock of the node's transfers.
 
     public SnapshotActor(
-        NodeContext node, PartitionId partitionId, Func<TokenBucket?> throttle, Func<ISnapshotEffects, SnapshotEndpoint> make)
+        NodeContext node, PartitionId partitionId, Func<RateLimit?> throttle, Func<ISnapshotEffects, SnapshotEndpoint> make)
     {
         _node = node;
         _partitionId = partitionId;
@@ -41,7 +41,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers, ISnapshotEffect
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    TokenBucket? ISnapshotEffects.Throttle => _throttle();
+    RateLimit? ISnapshotEffects.Throttle => _throttle();
 
     protected override void PreStart() => _endpoint.Start();
 

@@ -1,20 +1,19 @@
-namespace Chronik.Security;
+namespace Chronik;
 
 /// <summary>
-/// Limits the partitions that a client creates and deletes, and its bytes: a full bucket allows a burst, and the next request has to wait
-/// until the bucket is no longer overdrawn. Not thread-safe.
+/// Limits a rate: a full bucket allows a burst, and the next caller has to wait until the bucket is no longer overdrawn. The buckets of
+/// .NET cannot be overdrawn, so they never admit a message that is larger than the bucket. Not thread-safe.
 /// </summary>
-/// <remarks>A token stands for one partition or byte. The limit is the number of tokens that are added each second.</remarks>
+/// <remarks>The limit is the number of tokens that are added each second. <see cref="RateLimit"/> adds a clock and a lock.</remarks>
 /// <param name="seconds">How many seconds of the limit the bucket holds.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TokenBucket(int seconds = 11)
+internal sealed class TokenBucket(double seconds)
 {
     private double? _tokens; // Null: full.
-    private long _refilledAtMs;
+    private double _refilledAtMs;
     private double _fullAtMs;
 
-    /// <summary>How long the client has to wait until the bucket holds an amount, or is full; 0 when the client need not wait.</summary>
-    public long DelayMs(double limit, long nowMs, double amount = 0)
+    /// <summary>How long to wait until the bucket holds an amount, or is full.</summary>
+    public long DelayMs(double limit, double nowMs, double amount = 0)
     {
         Refill(limit, nowMs);
         if (_tokens is not { } tokens) return 0;
@@ -23,7 +22,7 @@ public sealed class TokenBucket(int seconds = 11)
     }
 
     /// <summary>Takes an amount, even if the bucket is overdrawn then.</summary>
-    public void Take(double amount, double limit, long nowMs)
+    public void Take(double amount, double limit, double nowMs)
     {
         Refill(limit, nowMs);
         _tokens = (_tokens ?? limit * seconds) - amount;
@@ -32,9 +31,9 @@ public sealed class TokenBucket(int seconds = 11)
     }
 
     /// <summary>Whether the bucket is full again, so that it is as good as new.</summary>
-    public bool IsIdle(long nowMs) => nowMs >= _fullAtMs;
+    public bool IsIdle(double nowMs) => nowMs >= _fullAtMs;
 
-    private void Refill(double limit, long nowMs)
+    private void Refill(double limit, double nowMs)
     {
         if (_tokens is { } tokens)
         {
