@@ -21,9 +21,6 @@ internal sealed partial record BrokerKey(string Full, string Name, string Text)
     /// <summary>True for a key that Kafka has, and this broker has not.</summary>
     public bool IsOnlyKafkas => BrokerConfigs.Find(Name) is null;
 
-    /// <summary>True if the listener's or the mechanism's name is written with capitals. Kafka ignores such keys.</summary>
-    public bool HasCapitals => Listener is not null && Full.Any(char.IsUpper);
-
     private static IEnumerable<string> Names =>
         [.. BrokerConfigs.Keys.Select(key => key.Name), .. UnusedKafkaKeys.Names, .. MissingProtections.Names, .. KafkaAliases.Names];
 

@@ -8,7 +8,7 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
     private const string Section = ConfigurationLayers.BrokerSection;
 
     /// <summary>The keys that this broker has. The others are named in a warning.</summary>
-    /// <exception cref="ChronikStartException">A key does not exist, or asks for a protection that cannot be given.</exception>
+    /// <exception cref="ChronikStartException">A key is misspelt, or asks for a protection that cannot be given.</exception>
     public List<BrokerKey> Read()
     {
         string[] controllers = ListenersReader.ControllerNames(layers);
@@ -26,7 +26,12 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
 
         if (ignored.Count > 0)
             layers.Warnings.Add($"these settings of Kafka mean nothing here, and are ignored: {string.Join(", ", ignored)}");
-        foreach (BrokerKey key in keys) RefuseProviders(key);
+        foreach (BrokerKey key in keys)
+        {
+            RefuseCapitals(key);
+            RefuseProviders(key);
+        }
+
         return keys;
     }
 
@@ -61,6 +66,13 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
     {
         string key = $"{Section}.{name}";
         return new($"{entry.Place}: there is no key {key} (= {ConfigurationLayers.DisplayValue(key, entry)}){BrokerKey.DidYouMean(name)}");
+    }
+
+    /// <summary>Kafka ignores such a key, so it is unclear whether the user expects an effect.</summary>
+    private void RefuseCapitals(BrokerKey key)
+    {
+        if (key.Listener is not null && key.Full.Any(char.IsUpper))
+            throw layers.InvalidValue(key.Full, $"Kafka ignores a key with capitals: remove it, or write {key.Full.ToLowerInvariant()}");
     }
 
     /// <summary>Kafka replaces ${file:PATH:KEY} with a secret. Taken literally, it would be a secret that anybody can guess.</summary>

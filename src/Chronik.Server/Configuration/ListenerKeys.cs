@@ -12,9 +12,6 @@ internal sealed class ListenerKeys(IReadOnlyList<BrokerKey> configured)
 {
     private readonly HashSet<BrokerKey> _used = [];
 
-    /// <summary>The keys that <see cref="Find"/> has returned.</summary>
-    public IEnumerable<BrokerKey> Used => configured.Where(_used.Contains);
-
     /// <summary>The keys that no <see cref="Find"/> has returned.</summary>
     public IEnumerable<BrokerKey> Unused => configured.Where(key => !_used.Contains(key));
 
@@ -38,7 +35,7 @@ internal sealed class ListenerKeys(IReadOnlyList<BrokerKey> configured)
         .Where(key => key.Name == name && key.Text.Length > 0)
         .Where(key => key.Listener is null || key.Listener == port)
         .Where(key => key.Mechanism is null || key.Mechanism == mechanism)
-        .OrderBy(key => (key.Mechanism is null, key.Listener is null, key.HasCapitals)) // False sorts first: the most specific key wins.
+        .OrderBy(key => (key.Mechanism is null, key.Listener is null)) // False sorts first: the most specific key wins.
         .FirstOrDefault();
 
     /// <summary>As <see cref="Find"/>, for a number with a default.</summary>

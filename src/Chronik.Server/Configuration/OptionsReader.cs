@@ -44,21 +44,11 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     {
         BrokerKeysReader broker = new(layers);
         List<BrokerKey> all = broker.Read();
-
-        // If reading fails, CapitalKeys may try again without keys that have capital letters. Each attempt gets a fresh reader.
-        return CapitalKeys.Read(all, layers.Warnings, configured => new OptionsReader(layers).Read(broker, all, configured));
-    }
-
-    /// <param name="broker">Checks the values of Kafka's keys.</param>
-    /// <param name="all">The keys below chronik.broker.</param>
-    /// <param name="configured">Those of them that may take effect.</param>
-    private ChronikOptions Read(BrokerKeysReader broker, List<BrokerKey> all, List<BrokerKey> configured)
-    {
         int node = Int("chronik.node-id", 0, int.MaxValue);
         string data = KeepForKafka("chronik.data", DataFolder.Read(layers));
         string rack = Text("chronik.rack");
         string dataCenter = Text("chronik.datacenter");
-        ListenerKeys keys = new(configured);
+        ListenerKeys keys = new(all);
         TlsReader tls = new(keys, layers.Warnings);
         BearerReader bearer = new(keys);
         LoginReader logins = new(keys, bearer, layers.Warnings);
@@ -128,7 +118,6 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             BearerKeys = bearer.KeySets,
         };
         new IneffectiveKeys(layers, options).Warn(all, keys.Unused);
-        CapitalKeys.WarnOfUsed(keys.Used, layers.Warnings);
         return options with
         {
             Warnings = layers.Warnings.Lines,

@@ -16,7 +16,7 @@ public sealed class SecuritySettingsTests(SettingsFolder folder) : IClassFixture
     private const string Map = $"{Broker}listener.security.protocol.map";
 
     private static readonly string[] Protocols = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
-    private static readonly string[] Scopes = ["", "listener.name.outside.", "listener.name.OUTSIDE.", "listener.name.outside.plain."];
+    private static readonly string[] Scopes = ["", "listener.name.outside.", "listener.name.outside.plain."];
 
     /// <summary>Settings that a listener may have, each with a value and with how its effect shows.</summary>
     private static readonly (string Name, string Value, Func<Listener, bool> Holds)[] Effects =
@@ -50,38 +50,25 @@ public sealed class SecuritySettingsTests(SettingsFolder folder) : IClassFixture
 
             ChronikOptions options = ChronikOptions.Load(values);
             int named = options.Warnings.Count(line => line.Contains(key, StringComparison.Ordinal));
-            bool hasCapitals = scope.Any(char.IsUpper);
-            Assert.Equal((protocol, key, holds(options.Kafka[0]) && !hasCapitals ? 0 : 1), (protocol, key, named));
-            bool saysSo = options.Warnings.Any(line => line.StartsWith($"{key} takes effect", StringComparison.Ordinal));
-            Assert.Equal((protocol, key, holds(options.Kafka[0]) && hasCapitals), (protocol, key, saysSo));
+            Assert.Equal((protocol, key, holds(options.Kafka[0]) ? 0 : 1), (protocol, key, named));
         }
     }
 
     [Theory]
-    [InlineData("required", "SSL.ssl.client.auth", "none", ClientCertificates.Required, "cannot lower")]
-    [InlineData("required", "Ssl.ssl.client.auth", "requested", ClientCertificates.Required, "cannot lower")]
-    [InlineData("requested", "SSL.ssl.client.auth", "none", ClientCertificates.Requested, "cannot lower")]
-    [InlineData("none", "SSL.ssl.client.auth", "required", ClientCertificates.Required, "takes effect")]
-    [InlineData("required", "SSL.ssl.keystore.location", "no-such.pem", ClientCertificates.Required, "no-such.pem cannot be read")]
-    [InlineData("required", "SSL.ssl.principal.mapping.rules", "RULES", ClientCertificates.Required, "the start would fail")]
-    public void A_key_with_capitals_is_named_and_neither_opens_a_port_nor_ends_the_start(
-        string general, string name, string value, ClientCertificates expected, string warning)
+    [InlineData("SSL.ssl.client.auth", "none")]
+    [InlineData("Ssl.ssl.client.auth", "required")]
+    [InlineData("ssl.PLAIN.connections.max.reauth.ms", "1000")]
+    public void A_key_with_capitals_is_refused_with_its_right_spelling(string name, string value)
     {
         string key = $"{Broker}listener.name.{name}";
-        ChronikOptions options =
-            ChronikOptions.Load([(Listeners, "SSL://127.0.0.1:0"), .. Stores(), ($"{Broker}ssl.client.auth", general), (key, value)]);
-        Assert.Equal(expected, options.Kafka[0].Tls!.Clients);
-        string line = Assert.Single(options.Warnings, one => one.StartsWith(key, StringComparison.Ordinal));
-        Assert.Contains(warning, line, StringComparison.Ordinal);
+        string refusal = Refusal([(Listeners, "SSL://127.0.0.1:0"), .. Stores(), ($"{Broker}ssl.client.auth", "required"), (key, value)]);
+        Assert.Contains(key, refusal, StringComparison.Ordinal);
+        Assert.EndsWith($"write {key.ToLowerInvariant()}", refusal, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_demand_for_certificates_that_cannot_be_met_ends_the_start_also_with_capitals() => Assert.Contains(
-        "no-such.pem",
-        Refusal(
-            (Listeners, "SSL://127.0.0.1:0"), Stores()[0], ($"{Broker}listener.name.SSL.ssl.client.auth", "required"),
-            ($"{Broker}listener.name.SSL.ssl.truststore.location", "no-such.pem")),
-        StringComparison.Ordinal);
+    public void The_refusal_of_a_key_with_capitals_shows_no_password() =>
+        Assert.DoesNotContain("secret", Refusal(($"{Broker}listener.name.SSL.ssl.key.password", "secret")), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("requested,required")]
