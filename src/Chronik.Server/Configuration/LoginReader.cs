@@ -122,12 +122,7 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
         if (listener.Tls!.Clients == ClientCertificates.None || keys.Find(listener.Info.Name, RulesName) is not { } rules) return null;
         try
         {
-            PrincipalMapper names = new(rules.Text);
-            foreach (int number in names.DoubtfulRules())
-                warnings.Add(
-                    $"{rules.Full}: rule {number} is skipped for a certificate if its first match ends before the name does, unlike in "
-                    + "Kafka. Write its pattern as ^(?:PATTERN)$. That may rename users, so check their ACLs");
-            return names;
+            return new PrincipalMapper(rules.Text);
         }
         catch (FormatException e)
         {

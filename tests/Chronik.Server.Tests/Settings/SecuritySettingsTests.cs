@@ -161,22 +161,20 @@ public sealed class SecuritySettingsTests(SettingsFolder folder) : IClassFixture
     }
 
     [Theory]
-    [InlineData("CN=(shop|shop-eu)", true)]
-    [InlineData("^CN=shop|CN=shop-eu$", true)]
-    [InlineData("CN=(.*?)", true)]
-    [InlineData("CN=shop-?(-eu)?", true)]
-    [InlineData("^(?:CN=(shop|shop-eu))$", false)]
-    [InlineData("CN=(shop$|shop-eu$)", false)]
-    [InlineData("CN=(.*?)-(.*)", false)]
-    [InlineData(@"CN=(?<name>[\w|?-]+)", false)]
-    public void A_mapping_rule_that_misses_a_name_gets_a_warning(string pattern, bool misses)
+    [InlineData("CN=(shop|shop-eu)/$1", "shop-eu")]
+    [InlineData("CN=(shop|shop-eu)/user", "user-eu")] // Kafka, too, replaces only the first alternative that matches.
+    [InlineData("CN=(.*?)/$1", "shop-eu")]
+    [InlineData("^(?:CN=(shop|shop-eu))$/user", "user")]
+    [InlineData("CN=(.*?)-(.*)/$2", "eu")]
+    [InlineData("CN=shop|other/user", "CN=shop-eu")]
+    [InlineData("other|shop-eu/user", "CN=shop-eu")]
+    public void A_mapping_rule_applies_if_its_pattern_can_match_the_whole_name(string rule, string user)
     {
         const string Key = $"{Broker}ssl.principal.mapping.rules";
-        string rules = $"RULE:a/b/,RULE:{pattern}/user/,DEFAULT";
+        string rules = $"RULE:a/b/,RULE:{rule}/,DEFAULT";
         ChronikOptions options =
             ChronikOptions.Load([(Listeners, "SSL://127.0.0.1:0"), .. Stores(), ($"{Broker}ssl.client.auth", "required"), (Key, rules)]);
-        Assert.Equal(misses ? "CN=shop-eu" : "user", options.Kafka[0].Info.Names!.Map("CN=shop-eu"));
-        Assert.Equal(misses, options.Warnings.Any(line => line.StartsWith($"{Key}: rule 2 is skipped", StringComparison.Ordinal)));
+        Assert.Equal(user, options.Kafka[0].Info.Names!.Map("CN=shop-eu"));
     }
 
     [Fact]

@@ -30,13 +30,6 @@ public sealed partial class PrincipalMapper
         }
     }
 
-    /// <summary>
-    /// The numbers, from 1, of the rules that may miss a name. Kafka tries all matches of a pattern, and this class only the first. Trying
-    /// all would rename existing users, and so change their permissions.
-    /// </summary>
-    internal IEnumerable<int> DoubtfulRules() =>
-        _rules.Index().Where(rule => rule.Item.Pattern is { } regex && PatternEnds.MayStopEarly($"{regex}")).Select(rule => rule.Index + 1);
-
     /// <summary>The name of the user for the name of a certificate; null when no rule matches: such a client is refused.</summary>
     public string? Map(string distinguishedName)
     {
@@ -55,9 +48,10 @@ public sealed partial class PrincipalMapper
         """, RegexOptions.IgnorePatternWhitespace | RegexOptions.CultureInvariant)]
     private static partial Regex RuleForm();
 
-    private sealed record Rule(Regex? Pattern, string Replacement, string Case)
+    /// <summary>As in Kafka, the anchored pattern decides whether a rule applies, and the plain one what it replaces.</summary>
+    private sealed record Rule(Regex? Pattern, Regex? Anchored, string Replacement, string Case)
     {
-        public static readonly Rule Default = new(null, "", "");
+        public static readonly Rule Default = new(null, null, "", "");
 
         public static Rule Parse(Match match)
         {
@@ -65,7 +59,8 @@ public sealed partial class PrincipalMapper
             try
             {
                 Regex regex = new(pattern, RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1));
-                return new Rule(regex, match.Groups["replacement"].Value, match.Groups["case"].Value);
+                Regex anchored = new($@"\A(?:{pattern})\z", regex.Options, regex.MatchTimeout);
+                return new Rule(regex, anchored, match.Groups["replacement"].Value, match.Groups["case"].Value);
             }
             catch (ArgumentException e)
             {
@@ -76,8 +71,7 @@ public sealed partial class PrincipalMapper
         public string? Apply(string name)
         {
             if (Pattern is null) return name;
-            Match whole = Pattern.Match(name);
-            if (!whole.Success || whole.Length != name.Length) return null;
+            if (!Anchored!.IsMatch(name)) return null;
             string mapped = Pattern.Replace(name, Expand);
             return Case switch
             {
