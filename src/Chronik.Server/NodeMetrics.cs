@@ -35,9 +35,6 @@ internal sealed class NodeMetrics : IDisposable
     private const string UnfitHelp =
         "1 for the worst reason why this node should not lead: demoted, slow-disk, full-disk, cut-off, stalled or failed-storage.";
 
-    /// <summary>Metrics of .NET that some dashboards know by the name of a counter. They are exported under both names.</summary>
-    private static readonly string[] NamedTwice = ["dotnet.thread_pool.queue.length", "dotnet.thread_pool.thread.count"];
-
     private readonly Meter _meter;
     private readonly MeterProvider _provider;
     private readonly PartitionSeries _partitions = new();
@@ -115,8 +112,6 @@ internal sealed class NodeMetrics : IDisposable
             .AddView(instrument => storage.Meters.Owns(instrument) || instrument.Meter.Name == "System.Runtime"
                 ? new MetricStreamConfiguration { CardinalityLimit = SeriesMax }
                 : MetricStreamConfiguration.Drop);
-        foreach (string name in NamedTwice)
-            builder.AddView(name, new MetricStreamConfiguration { Name = name + ".total", CardinalityLimit = SeriesMax });
         // OpenTelemetry's own variable. Aspire sets it, for example, to collect metrics.
         if (Environment.GetEnvironmentVariable("OTEL_EXPORTER_OTLP_ENDPOINT") is { Length: > 0 }) builder.AddOtlpExporter();
         _provider = builder.Build();

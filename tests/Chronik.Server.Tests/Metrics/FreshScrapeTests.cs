@@ -31,11 +31,15 @@ public sealed partial class FreshScrapeTests
     }
 
     [Fact]
-    public async Task Metrics_of_dotnet_keep_the_names_that_dashboards_know()
+    public async Task Metrics_of_dotnet_have_one_name_each()
     {
         string text = await ScrapeAsync();
-        foreach (string name in (string[])["queue_length", "queue_length_total", "thread_count", "thread_count_total"])
+        foreach (string name in (string[])["queue_length", "thread_count"])
+        {
             Assert.Contains($"\ndotnet_thread_pool_{name}{{otel_scope_name=\"System.Runtime\"}} ", text, StringComparison.Ordinal);
+            Assert.DoesNotContain($"dotnet_thread_pool_{name}_total", text, StringComparison.Ordinal);
+        }
+
         Assert.Contains("\ndotnet_gc_pause_time_seconds_total{", text, StringComparison.Ordinal);
         Assert.Contains("\ndotnet_process_cpu_time_seconds_total{", text, StringComparison.Ordinal);
         Assert.DoesNotContain("target_info", text, StringComparison.Ordinal);
