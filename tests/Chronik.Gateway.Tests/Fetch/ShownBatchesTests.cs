@@ -104,10 +104,10 @@ public sealed class ShownBatchesTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData(10, "r", 1)]
-    [InlineData(11, "rJ", Gap + 1)]
-    [InlineData(12, "r", 1)]
-    public async Task The_journal_of_an_earlier_release_gets_the_jump(short version, string letters, long end)
+    [InlineData(10)]
+    [InlineData(11)]
+    [InlineData(12)]
+    public async Task A_key_index_shows_the_jump_to_no_version_of_Fetch(short version)
     {
         Append("rJ");
         KeyIndex keys = new("t", hasVersions: true, new KeyMemory(1 << 20), hash: default, evicted: () => { });
@@ -115,13 +115,13 @@ public sealed class ShownBatchesTests : IAsyncLifetime, IDisposable
 
         FetchResponse.PartitionData data = await FetchAsync(0, version: version);
 
-        Assert.Equal((letters, end), (LettersOf(data, out _), data.HighWatermark));
+        Assert.Equal(("r", 1), (LettersOf(data, out _), data.HighWatermark));
     }
 
     [Theory]
     [InlineData(12, (sbyte)FetchEnd.Real, -1, Gap + 1)]
     [InlineData(13, (sbyte)FetchEnd.Shown, -1, 1)]
-    [InlineData(13, (sbyte)FetchEnd.Unsaid, -1, Gap + 1)]
+    [InlineData(13, (sbyte)FetchEnd.Unsaid, -1, 1)]
     [InlineData(13, (sbyte)FetchEnd.Unsaid, 0, 1)]
     public async Task A_client_gets_the_end_that_it_asks_for_also_through_another_node(short version, sbyte wanted, int session, long end)
     {

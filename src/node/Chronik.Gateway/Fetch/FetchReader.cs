@@ -25,8 +25,6 @@ internal sealed class FetchReader(FetchOperation operation)
 {
     private const short FirstVersionWithRacks = 11; // Older consumers cannot be sent to a follower.
     private const short FirstVersionPastEmptyBatches = 12; // kafkajs and kafka-go use older ones.
-    private const short JournalVersion = 13; // This and the next are the versions of Fetch that Chronik.Journal used up to 0.5.
-    private const short OldJournalVersion = 11;
 
     private Confirmation?[]? _confirmations; // By index in Items. Created for the first partition that is not led here.
     private ForwardedFetch? _forwarded;
@@ -39,13 +37,7 @@ internal sealed class FetchReader(FetchOperation operation)
     /// <summary>True if the client might be unable to advance past an empty batch.</summary>
     public bool IsOlderClient => Request.Version < FirstVersionPastEmptyBatches;
 
-    /// <summary>Unsaid only if the client may be Chronik.Journal up to 0.5, judging by the version and the lack of a session.</summary>
-    public FetchEnd WantedEnd => (FetchEnd)Body.WantedEnd switch
-    {
-        FetchEnd.Real => FetchEnd.Real,
-        FetchEnd.Unsaid when Request.Version is JournalVersion or OldJournalVersion && Body.SessionEpoch < 0 => FetchEnd.Unsaid,
-        _ => FetchEnd.Shown,
-    };
+    public FetchEnd WantedEnd => (FetchEnd)Body.WantedEnd == FetchEnd.Real ? FetchEnd.Real : FetchEnd.Shown;
 
     /// <summary>True when the client must get an answer now, even if it allows a longer wait.</summary>
     public bool MustAnswer { get; set; }
@@ -191,15 +183,12 @@ internal sealed class FetchReader(FetchOperation operation)
         return lacksLeader && Services.Settings.FollowerReads == FollowerReadPolicy.Unsafe && item.Offset < view.LastStableOffset;
     }
 
-    // Chronik.Journal up to 0.5 needs the real end without saying so. It reads only topics with a key index.
-    private bool NeedsRealEnd(PartitionView view) => WantedEnd == FetchEnd.Real || (WantedEnd == FetchEnd.Unsaid && view.Keys is not null);
-
     // After a recovery, a log can end with a jump: offsets without records, from ShownEnd to the high watermark. A consumer before the jump
     // is told that the partition ends at ShownEnd. A consumer inside the jump is told that it ends at the consumer's own offset, because
     // clients report the end only if those two offsets are equal.
     private void SetOffsets(FetchItem item, PartitionView view, FetchResponse.PartitionData data)
     {
-        long consumerOffset = NeedsRealEnd(view) ? long.MaxValue : item.Offset.Value; // MaxValue is clamped to the real ends.
+        long consumerOffset = WantedEnd == FetchEnd.Real ? long.MaxValue : item.Offset.Value; // MaxValue is clamped to the real ends.
         data.HighWatermark = Math.Clamp(consumerOffset, view.ShownEnd().Value, view.HighWatermark.Value);
         data.LastStableOffset = Math.Clamp(consumerOffset, view.ShownStableEnd().Value, view.LastStableOffset.Value);
         data.LogStartOffset = view.LogStartOffset.Value;
