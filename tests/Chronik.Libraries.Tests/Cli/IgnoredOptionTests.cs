@@ -9,7 +9,6 @@ public sealed class IgnoredOptionTests(BrokerFixture chronik) : IClassFixture<Br
     [InlineData("produce t -K ", "--key-separator is empty")]
     [InlineData("consume t --json -K :", "--key-separator has no effect")]
     [InlineData("consume t --format %o --value-format hex", "--value-format has no effect")]
-    [InlineData("cluster status --wait", "--wait has no effect")]
     [InlineData("cluster --no-wait status", "--no-wait has no effect")]
     [InlineData("cluster balance --dry-run --wait", "--wait has no effect")]
     [InlineData("completion bash", "--brokers has no effect")]

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
 
@@ -63,34 +62,13 @@ public sealed class TwoClustersTests(ImportFixture clusters) : IClassFixture<Imp
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    [Trait("Tier", "2")]
-    [Trait("Systems", "All")]
-    public async Task Only_a_harmless_command_asks_the_local_node_in_place_of_missing_brokers(bool areSilent)
+    [InlineData("cluster status")]
+    [InlineData("cluster remove 1")]
+    public async Task A_command_fails_if_the_brokers_in_the_variable_do_not_answer(string line)
     {
         using TcpListener silent = new(IPAddress.Loopback, 0);
         silent.Start();
-        _shell.Variables[CommonOptions.BrokersVariable] = areSilent ? $"{silent.LocalEndpoint}" : "127.0.0.1:none";
-        await OpenAsync("cluster status");
-        CommandException refused = await Assert.ThrowsAsync<CommandException>(() => OpenAsync("cluster remove 1"));
-        Assert.Contains("different clusters", refused.Message, StringComparison.Ordinal);
-
-        async Task OpenAsync(string line)
-        {
-            using Terminal terminal = _shell.NewTerminal(Stream.Null, Stream.Null, TextWriter.Null);
-            CommonOptions common = new(terminal);
-            ParseResult parsed = CommandTree.Create(terminal, common).Parse(line);
-            NodeChoice choice = new(parsed, common, terminal, security: null) { Fallback = ProdHttp };
-            (await choice.OpenAsync(http: null, areSilent ? TimeSpan.FromSeconds(1) : null, CancellationToken.None)).Dispose();
-        }
+        _shell.Variables[CommonOptions.BrokersVariable] = $"{silent.LocalEndpoint}";
+        await _shell.ExpectAsync($"{line} --timeout 1", 1, $"{silent.LocalEndpoint} or its HTTP port does not answer");
     }
-
-    [Theory]
-    [InlineData("localhost", true)]
-    [InlineData("127.0.0.1:9092,LOCALHOST:9092", true)]
-    [InlineData("127.0.0.1:19092", false)]
-    [InlineData("prod:9092,localhost", false)]
-    public void Only_the_default_address_needs_no_confirmation_of_the_local_node(string brokers, bool expected) =>
-        Assert.Equal(expected, ClusterChoice.AreLocalDefault(brokers));
 }

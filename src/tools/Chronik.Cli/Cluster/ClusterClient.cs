@@ -39,9 +39,6 @@ internal sealed class ClusterClient : IDisposable
 
     public string Address { get; }
 
-    /// <summary>True if the address stands in for brokers whose HTTP port was not found.</summary>
-    public bool IsGuess { get; init; }
-
     /// <summary>The value of --timeout; null without one. It shortens the usual time limit of a request.</summary>
     public TimeSpan? Timeout { get; set; }
 

@@ -93,8 +93,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         + "no answer, or no controller; 2 wrong command; 3 not done in time, or not possible at the moment; 130 after Ctrl-C.")
     {
         common.Brokers,
-        Verb("status", "Shows the nodes, problems and moves of the cluster", run => run.StatusAsync(),
-            Unlisted(WaitFlag), Unlisted(NoWaitFlag)),
+        Status(),
         Verb("can-stop", "Ends with 0 if all partitions work without a broker, else with 3; --wait asks until they do",
             run => run.CanStopAsync(), _node),
         Verb("add", "Prints the command that starts and joins a new node; --wait follows it until it is balanced",
@@ -113,6 +112,13 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         new BackupCommands(this, terminal).BackUp(),
         new BackupCommands(this, terminal).Verify(),
     };
+
+    private Command Status()
+    {
+        Command status = new("status", "Shows the nodes, problems and moves of the cluster");
+        OverHttp(status, status.Name, (run, _) => run.StatusAsync()).Add(_timeout);
+        return status;
+    }
 
     private Command Restore()
     {
@@ -151,8 +157,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         }
 
         OverHttp(command, name, action);
-        foreach (Option option in HttpOptions.ExceptBy(command.Options.Select(one => one.Name), one => one.Name))
-            command.Add(option);
+        foreach (Option option in HttpOptions.Except([_http])) command.Add(option);
         return command;
     }
 
@@ -217,9 +222,6 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         if (HttpOptions.FirstOrDefault(option => command.GetResult(option) is { Implicit: false }) is { } given)
             command.AddError($"{Misuse.NameOf(command)} takes no {given.Name} before its name; --help lists its options");
     }
-
-    /// <summary>A flag without an effect, which scripts may still pass.</summary>
-    private static Option<bool> Unlisted(string name) => new(name) { Hidden = true };
 
     private static int? ReadId(ArgumentResult given)
     {

@@ -37,30 +37,6 @@ internal static class HttpFinder
         }
     }
 
-    /// <summary>
-    /// Like <see cref="OpenAsync"/>, but uses another address if that fails. Scripts set CHRONIK_BROKERS for other commands, and expect
-    /// these to reach the node on their machine.
-    /// </summary>
-    public static async Task<ClusterClient> OpenOrAsync(
-        string other, IDialer dialer, ClientSecurity? security, TextWriter notes, CancellationToken stop)
-    {
-        try
-        {
-            return await OpenAsync(dialer, security, stop);
-        }
-        catch (Exception e) when (e is ClientException or ConnectionLostException)
-        {
-            return await GuessAsync(other, security, notes, e.Message);
-        }
-    }
-
-    /// <summary>Uses an address in place of the brokers, and says why.</summary>
-    public static async Task<ClusterClient> GuessAsync(string address, ClientSecurity? security, TextWriter notes, string reason)
-    {
-        await notes.WriteLineAsync($"chronik: note: asking {address}, not {CommonOptions.BrokersVariable}: {reason}");
-        return new ClusterClient(address, security) { IsGuess = true };
-    }
-
     public static async Task RequireChronikAsync(ClientConnection broker)
     {
         if (!await ClusterLevel.IsChronikAsync(broker))

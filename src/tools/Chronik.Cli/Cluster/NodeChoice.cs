@@ -11,9 +11,6 @@ internal sealed class NodeChoice(ParseResult parsed, CommonOptions common, Termi
     private static readonly TimeSpan ShortestTimeout = TimeSpan.FromSeconds(1); // A healthy node needs a moment, too.
     private static readonly TimeSpan ComparisonTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The node on this machine, for a command that finds no other.</summary>
-    public string Fallback { get; init; } = DefaultHttp;
-
     /// <param name="http">The value of --http; null without one.</param>
     /// <param name="timeout">The value of --timeout; null without one.</param>
     public async Task<ClusterClient> OpenAsync(string? http, TimeSpan? timeout, CancellationToken stop)
@@ -28,7 +25,7 @@ internal sealed class NodeChoice(ParseResult parsed, CommonOptions common, Termi
         try
         {
             bool hasTwoAddresses = http is not null && parsed.GetValue(common.Brokers) is not null;
-            if (hasTwoAddresses || client.IsGuess) await choice.RequireSameAsync(client, client.IsGuess, comparison, stop);
+            if (hasTwoAddresses) await choice.RequireSameAsync(client, comparison, stop);
             return client;
         }
         catch
@@ -41,23 +38,18 @@ internal sealed class NodeChoice(ParseResult parsed, CommonOptions common, Termi
     private async Task<ClusterClient> FindAsync(string? http, TimeSpan? timeout, CancellationToken stop)
     {
         if ((http ?? common.HttpOf(parsed)) is { } named) return new ClusterClient(named, security);
-        if (common.BrokersOf(parsed) is not { } brokers) return new ClusterClient(Fallback, security);
+        if (common.BrokersOf(parsed) is not { } brokers) return new ClusterClient(DefaultHttp, security);
         // Disposing the dialer would release the keys that the command still needs.
         SocketDialer dialer = new(brokers, security) { Profile = common.ProfileOf(parsed) };
-        bool areBrokersFromEnvironment = parsed.GetValue(common.Brokers) is null && dialer.Profile is null;
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(timeout ?? Timeout.InfiniteTimeSpan);
         try
         {
-            return areBrokersFromEnvironment
-                ? await HttpFinder.OpenOrAsync(Fallback, dialer, security, terminal.Errors, limit.Token)
-                : await HttpFinder.OpenAsync(dialer, security, limit.Token);
+            return await HttpFinder.OpenAsync(dialer, security, limit.Token);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            string silence = $"{brokers} or its HTTP port does not answer within {timeout?.TotalSeconds} s (--timeout)";
-            if (!areBrokersFromEnvironment) throw new CommandException(silence);
-            return await HttpFinder.GuessAsync(Fallback, security, terminal.Errors, silence);
+            throw new CommandException($"{brokers} or its HTTP port does not answer within {timeout?.TotalSeconds} s (--timeout)");
         }
     }
 }

@@ -15,8 +15,6 @@ internal sealed class ClusterChoice(ParseResult parsed, CommonOptions common, Te
 
     public static bool ShareAnAddress(string brokers, string others) => Normalize(brokers).Intersect(Normalize(others)).Any();
 
-    public static bool AreLocalDefault(string brokers) => Normalize(brokers).ToHashSet().SetEquals(Normalize("localhost"));
-
     /// <param name="http">The value of --http; null without one.</param>
     /// <exception cref="CommandException">The command is destructive, and its file may name another cluster.</exception>
     public async Task CheckAsync(string? http, TimeSpan timeout, CancellationToken stop)
@@ -34,14 +32,12 @@ internal sealed class ClusterChoice(ParseResult parsed, CommonOptions common, Te
     }
 
     /// <summary>Refuses a destructive command whose HTTP port belongs to another cluster than its brokers.</summary>
-    /// <param name="isGuess">True if the user has not named that port. The brokers must then confirm it.</param>
-    public async Task RequireSameAsync(ClusterClient client, bool isGuess, TimeSpan timeout, CancellationToken stop)
+    public async Task RequireSameAsync(ClusterClient client, TimeSpan timeout, CancellationToken stop)
     {
         if (!Destructive.Is(parsed)) return;
         string brokers = common.BrokersOrDefaultOf(parsed);
-        isGuess &= !AreLocalDefault(brokers); // The default ports of this machine belong together.
-        bool isAllowed = await FindIdAsync(brokers, timeout, stop) is { } id ? id == (await client.StatusAsync(stop)).ClusterId : !isGuess;
-        if (!isAllowed) throw Refusal(client.Address, $"{brokers} ({SourceOfBrokers})", "Name one with either --http or -b");
+        if (await FindIdAsync(brokers, timeout, stop) is { } id && id != (await client.StatusAsync(stop)).ClusterId)
+            throw Refusal(client.Address, $"{brokers} ({SourceOfBrokers})", "Name one with either --http or -b");
     }
 
     // Does not parse the addresses, because a file may have a placeholder for them.

@@ -30,25 +30,13 @@ public sealed class OperatorCommandTests(BrokerFixture chronik) : IClassFixture<
         Assert.Contains("controller 1", await chronik.OutputAsync("cluster status"), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Brokers_in_the_variable_that_do_not_answer_leave_the_released_address_in_use()
-    {
-        using SocketDialer dialer = new(chronik.Broker.BootstrapServers, null);
-        using KafkaCluster cluster = new(dialer, Eventually.Timeout, CancellationToken.None);
-        Uri http = (await HttpPortQuestion.AskAsync(await cluster.AnyBrokerAsync()))!;
-        using SocketDialer wrong = new("127.0.0.1:none", null);
-        using StringWriter notes = new();
-        using ClusterClient client = await HttpFinder.OpenOrAsync(http.Authority, wrong, null, notes, CancellationToken.None);
-        Assert.Single((await client.StatusAsync(CancellationToken.None)).Nodes);
-        Assert.Contains($"asking {http.Authority}, not CHRONIK_BROKERS", notes.ToString(), StringComparison.Ordinal);
-    }
-
     [Theory]
     [InlineData("cluster level 99", 1, "level 99: ")]
     [InlineData("cluster level --dry-run", 2, "needs the new level")]
     [InlineData("cluster unregister 1", 1, "broker 1: ")]
     [InlineData("cluster config --broker 7", 1, "broker 7 does not run")]
     [InlineData("cluster config --broker two", 2, "'two' is not the id of a broker")]
+    [InlineData("cluster status --wait", 2, "--wait")]
     [InlineData("cluster --no-wait config", 2, "takes no --no-wait")]
     [InlineData("partition move orders 0", 2, "needs TOPIC PARTITION BROKERS")]
     [InlineData("partition move missing 0 1", 1, "there is no such topic")]
