@@ -62,7 +62,6 @@ internal static class CommandLine
         AddEnvironment(layers, environment);
         AddOptions(layers, given);
         ChronikOptions options = new OptionsReader(layers).Read();
-        DataFolder.RefuseToLeaveBehind(options, AppContext.BaseDirectory);
         if (!args.Contains(BrokerCommand.Check)) return options;
         text = Summary(options, given["--config"].Select(file => UserPath.Full(file)));
         if (layers.MissingFiles.Count > 0) text += $"; there is no {string.Join(", no ", layers.MissingFiles)}, which it includes";

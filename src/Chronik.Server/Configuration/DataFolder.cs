@@ -1,12 +1,11 @@
 namespace Chronik.Server.Configuration;
 
-/// <summary>Keeps a broker from starting in the wrong folder: in Kafka's, another user's, or an empty one beside its data.</summary>
+/// <summary>Keeps a broker from starting in the wrong folder: in Kafka's, or in another user's.</summary>
 internal static class DataFolder
 {
     // Every data folder has this file from the beginning.
     private const string IdentityFile = "chronik.properties";
     private const string KafkaIdentityFile = "meta.properties";
-    private const string ProjectFile = "Chronik.Server.csproj";
 
     /// <summary>The folder as the user named it. Kafka's log.dirs may name several.</summary>
     /// <exception cref="ChronikStartException">None is named, or log.dirs still names the folder of a Kafka broker.</exception>
@@ -23,31 +22,6 @@ internal static class DataFolder
             throw layers.InvalidValue(Key,
                 "is the folder of a Kafka broker, whose files this one cannot read: name another with --data DIR");
         return folder;
-    }
-
-    /// <summary>
-    /// Finds a folder with data that a relative path meant in earlier versions. They took ~ for the name of a folder, and <c>dotnet run</c>
-    /// started them in the project's folder. Returns null if there is none.
-    /// </summary>
-    /// <param name="program">The folder of the executable.</param>
-    public static string? FindFormer(ChronikOptions options, string program)
-    {
-        if (Path.IsPathRooted(options.Data)) return null;
-        DirectoryInfo? project = new(program);
-        while (project is not null && !File.Exists(Path.Combine(project.FullName, ProjectFile))) project = project.Parent;
-        string?[] formers = [Path.GetFullPath(options.Data), project is null ? null : Path.GetFullPath(options.Data, project.FullName)];
-        return Array.Find(formers, former => former is not null && former != options.Storage.DataDirectory && HasData(former));
-    }
-
-    /// <exception cref="ChronikStartException">An earlier version left data elsewhere. The message says what to do.</exception>
-    public static void RefuseToLeaveBehind(ChronikOptions options, string program)
-    {
-        string folder = options.Storage.DataDirectory;
-        if (HasData(folder) || FindFormer(options, program) is not { } former) return;
-        throw new ChronikStartException(
-            $"chronik.data = {options.Data} is {folder}, which has no data, but an earlier version left data in {former}. Move it "
-            + $"(mkdir -p {Quoted(folder)} && mv {Quoted(former)}/* {Quoted(folder)}), use it where it is (--data {Quoted(former)}), "
-            + $"or begin without it (--data {Quoted(folder)})");
     }
 
     /// <summary>
@@ -74,6 +48,4 @@ internal static class DataFolder
     }
 
     public static bool HasData(string folder) => File.Exists(Path.Combine(folder, IdentityFile));
-
-    private static string Quoted(string path) => $"'{path.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

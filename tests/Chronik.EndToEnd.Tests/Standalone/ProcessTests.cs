@@ -123,11 +123,8 @@ public sealed class ProcessTests
         try
         {
             string[] usage = ["-c", $"unset CHRONIK_CLUSTER; cd '{folder}' && '{root}/deploy/local/cluster'"];
-            Assert.Contains($"process ids ({root}/data/cluster)", await Shell.RunAsync("bash", usage), StringComparison.Ordinal);
-
-            // A cluster that an earlier version started in the caller's folder is still found.
             Directory.CreateDirectory(Path.Combine(folder, "data", "cluster"));
-            Assert.Contains("process ids (./data/cluster)", await Shell.RunAsync("bash", usage), StringComparison.Ordinal);
+            Assert.Contains($"process ids ({root}/data/cluster)", await Shell.RunAsync("bash", usage), StringComparison.Ordinal);
         }
         finally
         {
