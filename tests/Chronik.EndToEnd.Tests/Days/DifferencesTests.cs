@@ -22,6 +22,7 @@ public sealed class DifferencesTests
     [Theory]
     [InlineData("  omit *", 0, 3, "code is 3, but was 0 in the release")]
     [InlineData(Correction, 3, 0, "")]
+    [InlineData("  now code = 0\n  changelog the", 3, 0, "")]
     [InlineData(Correction, 3, 1, "code is 1, but only 0 is allowed")]
     [InlineData(Correction, 3, 3, "the allowed difference no longer occurs: code is 3 in both")]
     [InlineData(Correction, 0, 0, "the allowed difference no longer occurs: code is 0 in both")]
@@ -31,6 +32,8 @@ public sealed class DifferencesTests
     [Theory]
     [InlineData("  now code = 0")]
     [InlineData("  now code = 0\n  corrects")]
+    [InlineData("  now code = 0\n  changelog words that no release has")]
+    [InlineData("  changelog the")]
     [InlineData("  untill code = 0")]
     public void A_difference_without_a_reason_or_a_misspelt_rule_is_refused(string rules) =>
         Assert.Throws<FormatException>(() => Step.Parse($"defaults\n{rules}"));

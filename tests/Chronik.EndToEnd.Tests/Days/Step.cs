@@ -1,11 +1,12 @@
 using System.IO.Enumeration;
+using System.Text.RegularExpressions;
 
 namespace Chronik.EndToEnd.Tests.Days;
 
 /// <summary>A command of a day's script, with the indented lines below it. docs/internals/long-tests.md has the notation.</summary>
 internal sealed class Step
 {
-    private static readonly string[] Keywords = ["until", "only", "omit", "varies", "now", "corrects"];
+    private static readonly string[] Keywords = ["until", "only", "omit", "varies", "now", "corrects", "changelog"];
 
     // Texts for people may be reworded.
     private static readonly string[] Prose = ["*.message", "*.messages[*]", "*.meaning", "*.reason", "*.notes[*]"];
@@ -18,8 +19,10 @@ internal sealed class Step
         if (block.Lines.Find(line => line.Split(' ', 2) is not [string keyword, _] || !Keywords.Contains(keyword)) is { } unknown)
             throw new FormatException($"{Command}: cannot read \"{unknown}\"");
         _rules = block.Lines.Select(line => line.Split(' ', 2)).ToLookup(words => words[0], words => words[1]);
-        if (_rules.Contains("now") != _rules.Contains("corrects"))
-            throw new FormatException($"{Command}: an allowed difference needs both \"now\" and \"corrects\"");
+        if (_rules.Contains("now") != (_rules.Contains("corrects") || _rules.Contains("changelog")))
+            throw new FormatException($"{Command}: an allowed difference needs \"now\", and \"corrects\" or \"changelog\"");
+        if (_rules["changelog"].FirstOrDefault(words => !NextRelease().Contains(words, StringComparison.Ordinal)) is { } missing)
+            throw new FormatException($"{Command}: the first release in CHANGELOG.md does not say \"{missing}\"");
     }
 
     public string Command { get; }
@@ -36,6 +39,10 @@ internal sealed class Step
     public Answer StablePart(Answer answer) => new(answer.Values
         .Where(pair => IsKept(pair.Key))
         .ToDictionary(pair => pair.Key, pair => Matches(pair.Key, [.. Prose, .. Patterns("varies")]) ? TypeOf(pair.Value) : pair.Value));
+
+    /// <summary>The first section of the changelog, on one line.</summary>
+    private static string NextRelease() =>
+        Regex.Replace(File.ReadAllText(Path.Combine(Shell.Repository, "CHANGELOG.md")).Split("\n## ")[1], @"\s+", " ");
 
     private static string TypeOf(string json) => json[0] switch
     {
