@@ -47,9 +47,6 @@ internal static class SchemasTopic
     public static int SkippedIds(MetadataImage image) =>
         (int)Math.Min((long)RecoveryGaps.CountRecoveries(image.NextProducerId) * RecoveryGaps.SchemaIds, int.MaxValue);
 
-    /// <summary>The default of the registry's validateNewSchemas. It was true only in version 0.4, whose clusters keep that.</summary>
-    public static bool ValidatesByDefault(MetadataImage image) => image.FirstLevel == 6;
-
     /// <summary>True for the registry's topic if its settings are safe. Commands must then neither delete it nor make it unsafe.</summary>
     public static bool IsGuarded(Draft draft, TopicImage topic) =>
         IsOfRegistry(topic.Name, draft.Context.Settings) && WhyNotSafe(topic.Partitions.Length, topic.Configs) is null;

@@ -47,12 +47,9 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
         return subject;
     }
 
-    /// <summary>Adds the caller's permissions and the cluster's default to a request.</summary>
-    public SchemaRequest Complete(SchemaRequest request) => request with
-    {
-        DemandRead = subject => Permissions.Demand(AclOperation.Read, subject),
-        ValidatesByDefault = node.ValidatesByDefault,
-    };
+    /// <summary>Adds the caller's permissions to a request.</summary>
+    public SchemaRequest Complete(SchemaRequest request) =>
+        request with { DemandRead = subject => Permissions.Demand(AclOperation.Read, subject) };
 
     /// <summary>Unknown fields are allowed, because newer clients add some. But a change must not overlook a dry run.</summary>
     public async Task<JsonElement> BodyAsync()

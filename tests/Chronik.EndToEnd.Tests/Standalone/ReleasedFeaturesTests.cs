@@ -54,8 +54,6 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
     {
         await ReleasedFolder.StartAsync(_broker, "0.4-killed-with-store");
         await AssertCopiedTopicsAsync();
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, await RegisterUnfitDefaultAsync());
-        Assert.Equal(HttpStatusCode.OK, await AskRegistryAsync(HttpMethod.Put, "config", new { validateNewSchemas = false }));
         Assert.Equal(HttpStatusCode.OK, await RegisterUnfitDefaultAsync());
     }
 

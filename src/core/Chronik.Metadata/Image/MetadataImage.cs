@@ -25,12 +25,6 @@ public sealed class MetadataImage : ITopicCatalogue
     /// <summary>The cluster's level (<see cref="FeatureLevel"/>), which limits the types of new records. It never decreases.</summary>
     public int Level { get; private init; } = FeatureLevel.None;
 
-    /// <summary>
-    /// The first level that the log names, which tells the version that created the cluster; 0 if it names none. It may be a later level if
-    /// a controller before version 0.6 has restated the log.
-    /// </summary>
-    internal int FirstLevel { get; private init; }
-
     public ImmutableDictionary<string, TopicImage> Topics { get; private init; } =
         ImmutableDictionary.Create<string, TopicImage>(StringComparer.Ordinal);
 
@@ -180,7 +174,6 @@ public sealed class MetadataImage : ITopicCatalogue
         Version = from.Version + 1;
         ClusterId = from.ClusterId;
         Level = from.Level;
-        FirstLevel = from.FirstLevel;
         ConfigOffset = from.ConfigOffset;
         Topics = from.Topics;
         TopicsById = from.TopicsById;
@@ -206,7 +199,7 @@ public sealed class MetadataImage : ITopicCatalogue
     private MetadataImage ChangeLevel(LevelChanged changed)
     {
         Invariant.Require(changed.Level > Level);
-        return new MetadataImage(this) { Level = changed.Level, FirstLevel = FirstLevel > 0 ? FirstLevel : changed.Level };
+        return new MetadataImage(this) { Level = changed.Level };
     }
 
     private MetadataImage Create(TopicCreated created)

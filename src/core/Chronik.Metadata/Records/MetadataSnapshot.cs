@@ -13,9 +13,8 @@ public static class MetadataSnapshot
     public static IReadOnlyList<MetadataRecord> ToRecords(this MetadataImage image)
     {
         List<MetadataRecord> records = [new MetadataRestated()];
-        // The levels come first, because the next records may need them.
-        if (image.Level > FeatureLevel.None)
-            records.AddRange(new[] { image.FirstLevel, image.Level }.Distinct().Select(level => new LevelChanged(level)));
+        // The level comes first, because the next records may need it.
+        if (image.Level > FeatureLevel.None) records.Add(new LevelChanged(image.Level));
         if (image.ClusterId.Length > 0) records.Add(new ClusterFormed(image.ClusterId));
         foreach (BrokerImage broker in image.Brokers.Values.OrderBy(broker => broker.Id.Value))
         {

@@ -42,7 +42,7 @@ internal static class Compatibility
     /// </summary>
     private static string? NewFlaw(Candidate candidate)
     {
-        if (!(candidate.Config.Fields.FlagField("validateNewSchemas") ?? candidate.Request.ValidatesByDefault)) return null;
+        if (candidate.Config.Fields.FlagField("validateNewSchemas") != true) return null;
         string[] flaws = [.. candidate.Parsed.Flaws()];
         if (flaws.Length > 0 && candidate.Image.Latest(candidate.Subject) is { } latest)
             flaws = [.. flaws.Except(Parse(candidate, latest).Flaws())];

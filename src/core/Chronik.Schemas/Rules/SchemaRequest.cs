@@ -19,9 +19,6 @@ internal sealed record SchemaRequest(SchemaContent Content, bool Normalizes = fa
     /// <summary>Throws if the caller may not read a subject. Answers and errors can quote each schema that is referred to.</summary>
     public Action<string> DemandRead { get; init; } = _ => { };
 
-    /// <summary>The value of validateNewSchemas where no config sets it.</summary>
-    public bool ValidatesByDefault { get; init; }
-
     public PassedComparisons Passed { get; } = new();
 
     /// <summary>Ignores unknown fields, because new clients send new ones.</summary>

@@ -34,9 +34,6 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
     /// <summary>The memory of the schemas and settings that this node has read.</summary>
     public long Bytes => follower.State?.Image.Bytes ?? 0;
 
-    /// <inheritdoc cref="SchemasTopic.ValidatesByDefault"/>
-    public bool ValidatesByDefault => follower.ValidatesByDefault;
-
     /// <summary>Answers from an image with every change that any node has answered before this call.</summary>
     public Task<T> ReadAsync<T>(Func<RegistryImage, T> read, CancellationToken stop) =>
         WithinTimeoutAsync(async attempts => read((await CurrentAsync(attempts)).Image), stop);

@@ -26,8 +26,6 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, Func<Task<
     /// <summary>Null until the log was read to its end once.</summary>
     public RegistryState? State => _state;
 
-    public bool ValidatesByDefault => SchemasTopic.ValidatesByDefault(node.Metadata.Image);
-
     /// <summary>The time since the last attempt to catch up has ended.</summary>
     public TimeSpan Age => node.Time.GetElapsedTime(Volatile.Read(ref _triedAt));
 
