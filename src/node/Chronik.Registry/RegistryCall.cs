@@ -55,9 +55,10 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
     public async Task<JsonElement> BodyAsync()
     {
         JsonElement body = await RequestLimits.ReadBodyAsync(http, _quota).ConfigureAwait(false);
-        if (http.Features.Get<HttpRoute>() is not { IsChange: true } || !DryRun.IsAskedIn(body)) return body;
-        HttpRefusal refusal = DryRun.Refusal(routeHasDryRun: false);
-        throw new RegistryException(refusal.Status, refusal.Reason);
+        bool isChange = http.Features.Get<HttpRoute>() is { IsChange: true };
+        return isChange && body.EnumerateObject().Any(field => InputCheck.NamesDryRun(field.Name))
+            ? throw new RegistryException(StatusCodes.Status400BadRequest, "nothing was changed: this route has no dry run")
+            : body;
     }
 
     public async Task<JsonNode?> ReadAsync(Func<RegistryImage, JsonNode> read) =>

@@ -18,12 +18,15 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
     private static readonly string[] OneVersion = ["deleted", "deletedOnly", "format", "referenceFormat"];
     private static readonly string[] OneId = ["subject", "fetchMaxId", "format", "referenceFormat"];
 
+    // Confluent's clients add parameters to their lookups, and a refusal would stop producers and consumers.
+    private static readonly RouteInput AnyInput = new() { AllowsOthers = true };
+
     private readonly RequestLimits _limits = new();
 
     public override IEnumerable<HttpRoute> Routes =>
     [
         Route("GET", "/", _ => new JsonObject()),
-        Route("POST", "/", _ => new JsonObject()) with { IsChange = false },
+        Route("POST", "/", _ => new JsonObject()),
         Route("GET", "/v1/metadata/id", _ => ClusterIds()),
         Route("GET", "/v1/metadata/version", _ => Version()),
 
@@ -132,16 +135,10 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
 
     private HttpRoute Lookup(
         string method, string pattern, Func<RegistryCall, Task<JsonNode?>> answer, string[] parameters, bool isTextOnly = false) =>
-        Route(method, pattern, answer, isTextOnly) with { IsChange = false, Input = new() { Parameters = parameters } };
+        Route(method, pattern, answer, isTextOnly) with { Input = AnyInput with { Parameters = parameters } };
 
-    private HttpRoute Change(string method, string pattern, Func<RegistryCall, Task<JsonNode?>> answer, params string[] parameters)
-    {
-        // Outside the path, a subject or a version would not narrow the change.
-        bool isDelete = method == "DELETE";
-        string[] scopes = isDelete ? ["subject", "version"] : ["subject"];
-        string[] refused = [.. scopes.Where(name => !pattern.Contains($"{{{name}}}", StringComparison.Ordinal))];
-        return Route(method, pattern, answer) with { Input = new() { Parameters = parameters, Refused = refused, HasBody = !isDelete } };
-    }
+    private HttpRoute Change(string method, string pattern, Func<RegistryCall, Task<JsonNode?>> answer, params string[] parameters) =>
+        Route(method, pattern, answer) with { IsChange = true, Input = new() { Parameters = parameters, HasBody = method != "DELETE" } };
 
     private HttpRoute Route(string method, string pattern, Func<RegistryCall, JsonNode?> answer) =>
         Route(method, pattern, call => Task.FromResult(answer(call)));
@@ -155,5 +152,9 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
             if (json is null) context.Response.StatusCode = StatusCodes.Status204NoContent;
             else if (isTextOnly) await Answers.WriteTextAsync(context, (string)json["schema"]!).ConfigureAwait(false);
             else await Answers.WriteAsync(context, json).ConfigureAwait(false);
-        });
+        })
+        {
+            IsChange = false,
+            Input = AnyInput,
+        };
 }

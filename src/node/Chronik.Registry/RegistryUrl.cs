@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Chronik.Http;
 using Chronik.Schemas;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -70,9 +69,7 @@ internal sealed class RegistryUrl
 
     public bool Flag(string name)
     {
-        string? text = Query(name);
-        if (text == "") InputCheck.WarnOfEmptyFlag(_request.HttpContext, name);
-        if (string.IsNullOrEmpty(text)) return false;
+        if (Query(name) is not { } text) return false;
         return bool.TryParse(text, out bool flag) ? flag : throw Wrong(name, "true or false");
     }
 

@@ -39,7 +39,7 @@ internal sealed class NodeConsole : IDisposable
         HttpCommandLog commands = new(audit);
         return
         [
-            new PageRoutes(() => console()?.View),
+            new PageRoutes(),
             new ApiRoutes(() => console()?.Api, commands),
             new ClusterRoutes(() => console()?._host.Node, commands),
         ];

@@ -37,14 +37,14 @@ public sealed class ClusterConsoleTests(Browser browser)
         string[] groups = [.. Enumerable.Range(0, 8).Select(n => $"reader-{n}")];
         foreach (string group in groups) await CommitAsync(cluster[1], group, "single", 0);
         await api.UntilAsync(
-            "/page/groups?filter=READER", page => page.Items("rows").Count(row => row.Text("lag") == "3") == groups.Length);
-        await api.UntilAsync("/page/cluster", report => report.Texts("nodes.2.state", "partitions.leaderless") == "up 0");
+            "groups?filter=READER", page => page.Items("rows").Count(row => row.Text("lag") == "3") == groups.Length);
+        await api.UntilAsync("cluster", report => report.Texts("nodes.2.state", "partitions.leaderless") == "up 0");
         int lost = cluster[1].Node!.Metadata.Topics["single"].Partitions.Index().Single(one => one.Item.Replicas[0].Value == 3).Index;
 
         await cluster.StopAsync(3);
         await api.UntilAsync("topics/single", answer => answer.Texts("topic.trouble", "topic.records", "topic.bytes") == "Leaderless - -");
         await api.UntilAsync(
-            "/page/partitions?only=problems&filter=triple",
+            "partitions?problems=true&filter=triple",
             page => page.Texts("rows.0.trouble", "rows.0.why") == "UnderReplicated node 3 is down");
         await api.UntilAsync("groups?topic=single", page => page.Items("rows").Count(row => row.Text("lag") is null) == groups.Length);
         JsonElement reader = await api.GetAsync("groups/reader-0");

@@ -79,7 +79,7 @@ public sealed class RoutePermissionTests(Browser browser)
         // Describe on the cluster opens the operators' lists, but not the topics in them.
         await broker.Host.Node.SubmitAsync(
             new CreateAcls([Rule(AclResourceType.Cluster, AclRule.ClusterName, AclOperation.Describe)]), Eventually.Timeout);
-        foreach (string path in (string[])["partitions?order=size", "/page/partitions", "/page/groups"])
+        foreach (string path in (string[])["partitions?order=size", "partitions", "groups"])
             Assert.DoesNotMatch("secret|\"total\":0", (await alice.GetAsync(path)).GetRawText());
 
         // Without rules, every user may do everything. But Kafka clients still log in.

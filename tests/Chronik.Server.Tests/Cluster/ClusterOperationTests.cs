@@ -62,6 +62,7 @@ public sealed class ClusterOperationTests : IAsyncLifetime
         await RefusedAsync(host, HttpMethod.Get, "/cluster/balance", HttpStatusCode.MethodNotAllowed, "POST");
         await RefusedAsync(host, HttpMethod.Post, "/cluster/nodes/1/remove?dry-run=true", HttpStatusCode.BadRequest, "has no dry run");
         await RefusedAsync(host, HttpMethod.Post, "/cluster/balance?dry-run=perhaps", HttpStatusCode.BadRequest, "true or false");
+        await RefusedAsync(host, HttpMethod.Post, "/cluster/balance?rehearse=true", HttpStatusCode.BadRequest, "there are: dry-run");
         await RefusedAsync(host, HttpMethod.Post, "/cluster/level?level=high", HttpStatusCode.BadRequest, "level=high");
         await RefusedAsync(host, HttpMethod.Post, "/cluster/level?level=77", HttpStatusCode.Conflict, "77");
         await RefusedAsync(host, HttpMethod.Get, "/cluster/nothing", HttpStatusCode.NotFound, "/cluster/status");
@@ -82,13 +83,13 @@ public sealed class ClusterOperationTests : IAsyncLifetime
 
         // A page whose own name points to this node's address gets no answer, although its browser sends no header that reveals the page.
         await RefusedAsync(host, HttpMethod.Get, "/cluster/status", HttpStatusCode.Forbidden, "chronik.http-hosts", name: Rebound);
-        foreach (string path in (string[])["/", "/page/cluster", "/metrics", "/elsewhere"])
+        foreach (string path in (string[])["/", "/api/v1/cluster", "/metrics", "/elsewhere"])
             Assert.Equal(HttpStatusCode.Forbidden, await StatusOfAsync(host, path, Rebound));
 
         // Probes may use any name. The command line and Prometheus use addresses, or names that no other site can have.
         Assert.Equal(HttpStatusCode.OK, await StatusOfAsync(host, "/health/live", Rebound));
         string[] names = ["10.1.2.3:9644", "[::1]:9644", "localhost:9644", $"{Environment.MachineName}:9644", "kafka1:9644"];
-        foreach (string name in names) Assert.Equal(HttpStatusCode.OK, await StatusOfAsync(host, "/page/cluster", name));
+        foreach (string name in names) Assert.Equal(HttpStatusCode.OK, await StatusOfAsync(host, "/api/v1/cluster", name));
         (code, _) = await AskAsync(host, HttpMethod.Post, $"{Balance}?dry-run=true", name: "kafka1:9644");
         Assert.Equal(HttpStatusCode.OK, code);
         (string, string) own = ("Origin", host.HttpAddress.ToString().TrimEnd('/'));

@@ -35,15 +35,6 @@ public sealed class NodeAnswerTests
     }
 
     [Fact]
-    public async Task Warnings_go_to_the_errors() => Assert.Equal(
-        (0, "Told.\n", "chronik: warning: a, b are ignored\n"),
-        await RunAsync("drain 2 --no-wait", context =>
-        {
-            context.Response.Headers.Append("Warning", "299 - \"a, b are ignored\"");
-            return context.Response.WriteAsync("""{"ok":true,"error":null,"message":"Told."}""");
-        }));
-
-    [Fact]
     public async Task The_timeout_ends_the_wait_for_a_silent_node()
     {
         using TcpListener silent = new(IPAddress.Loopback, 0);

@@ -60,7 +60,7 @@ public sealed class SlowDiskTests
         Assert.Contains($"node {node}: {Problem}", status);
 
         // The console names only the worst problem.
-        await Eventually.TrueAsync(async () => (await http.GetStringAsync(new Uri("/page/cluster", UriKind.Relative)))
+        await Eventually.TrueAsync(async () => (await http.GetStringAsync(new Uri("/api/v1/cluster", UriKind.Relative)))
             .Contains("work is stalled: ", StringComparison.Ordinal));
 
         // A stalled node leaves out its meters if they are late.

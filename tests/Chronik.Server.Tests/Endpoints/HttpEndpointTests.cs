@@ -45,7 +45,7 @@ public sealed class HttpEndpointTests : IDisposable
 
         async Task IsAskedForLoginAsync()
         {
-            foreach (string path in (string[])["/", "/metrics", "/cluster/status", "/page/groups", "cluster", "partitions", "groups"])
+            foreach (string path in (string[])["/", "/metrics", "/cluster/status", "/page/page.css", "cluster", "partitions", "groups"])
                 Assert.Equal((path, HttpStatusCode.Unauthorized), (path, await StatusAsync(nobody.Http, "GET", path)));
             Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(nobody.Http, "POST", "/cluster/nodes/1/remove"));
         }

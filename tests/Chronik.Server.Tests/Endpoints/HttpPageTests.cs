@@ -29,10 +29,9 @@ public sealed class HttpPageTests
             curl -X POST 'http://127.0.0.1:9644/cluster/topics/orders/replicas?count=3'
             ```
 
-            - **A change honours `dry-run=true`, or refuses it.** All refuse other common forms: a bare `?dry-run`, a name such as `dryRun`
-              or `validateOnly`, a header, or a field in the body. Nodes before 0.6 may make the change instead.
-            - **An unknown parameter** is refused below `/api/v1`, and where the table says "no others". Elsewhere, the header `Warning`
-              names it. A change always refuses one that would seem to narrow it, as in `DELETE /cluster/moves?topic=orders`.
+            - **Unknown input gets status 400**, and the message names the route's parameters. So does a body that the route does not read,
+              and a flag that is neither `true` nor `false`. [The registry](#the-schema-registry) allows more.
+            - **A change honours `dry-run=true`, or refuses it.** Ask for it in the URL: a header with that name is refused.
             - **An unexpected failure** gets status 500 with its cause; the node's log has the stack trace. After lines of progress, the
               last one has `"ok": false` and the cause, and the answer breaks off.
 
@@ -73,6 +72,8 @@ public sealed class HttpPageTests
             ## The schema registry
 
             The [registry](../build/schemas.md) has a port of its own. Its routes mean the same as in Confluent's REST API.
+            Newer clients send more than it knows. So it ignores unknown fields in a body, and unknown parameters of a route that changes
+            nothing.
 
             | route | parameters |
             |---|---|
@@ -86,10 +87,5 @@ public sealed class HttpPageTests
 
     private static string Name(HttpRoute route) => $"`{(route.Method == HttpRoute.AnyMethod ? "GET" : route.Method)} {route.Pattern}`";
 
-    private static string Parameters(HttpRoute route)
-    {
-        string names = string.Join(", ", route.Input.Names.Select(name => $"`{name}`"));
-        bool isException = route.Input.IsStrict && !route.Pattern.StartsWith("/api/", StringComparison.Ordinal);
-        return isException ? $"{names}, no others" : names;
-    }
+    private static string Parameters(HttpRoute route) => string.Join(", ", route.Input.Names.Select(name => $"`{name}`"));
 }

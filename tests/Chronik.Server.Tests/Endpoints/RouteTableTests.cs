@@ -63,7 +63,7 @@ public sealed class RouteTableTests : IAsyncLifetime
     [Theory]
     [InlineData("/cluster/status")]
     [InlineData("/cluster/none")]
-    [InlineData("/page/cluster")]
+    [InlineData("/api/v1/cluster")]
     [InlineData("/api/v1/session")]
     [InlineData("/api/v1/topics")]
     public async Task The_console_has_no_data_while_the_node_is_starting(string path) =>

@@ -61,15 +61,17 @@ public sealed class PageTests(ConsoleBroker broker)
         Assert.Equal((300, "many-290", 10), (total, names[0], names.Count));
         (total, names) = await PartitionsAsync("filter=ny-29&limit=50");
         Assert.Equal((11, "many-29", "many-290"), (total, names[0], names[1]));
-        (total, names) = await PartitionsAsync("offset=-5&limit=nonsense&order=size&filter=%3Cb%3E");
+        (total, names) = await PartitionsAsync("order=size&filter=%3Cb%3E");
         Assert.Equal((0, 0), (total, names.Count));
+        await broker.Api.RefusedAsync(HttpStatusCode.BadRequest, "GET", "partitions?limit=nonsense");
+        await broker.Api.RefusedAsync(HttpStatusCode.BadRequest, "GET", "partitions?offset=-5");
         (total, names) = await PartitionsAsync("filter=many&order=lag&limit=20");
         Assert.Equal((300, 20), (total, names.Count));
-        await Eventually.TrueAsync(async () => (await PartitionsAsync("only=problems")).Total == 0);
+        await Eventually.TrueAsync(async () => (await PartitionsAsync("problems=true")).Total == 0);
 
         async Task<(int Total, List<string> Names)> PartitionsAsync(string query)
         {
-            JsonElement answer = await broker.Api.GetAsync("/page/partitions?" + query);
+            JsonElement answer = await broker.Api.GetAsync("partitions?" + query);
             return (answer.GetProperty("total").GetInt32(), [.. answer.GetProperty("rows").EnumerateArray()
                 .Select(row => $"{row.GetProperty("topic").GetString()}-{row.GetProperty("partition").GetInt32()}")]);
         }
@@ -82,12 +84,12 @@ public sealed class PageTests(ConsoleBroker broker)
         await broker.CommitAsync("creates-the-internal-topic", "with_offsets", 0);
         foreach (string order in (string[])["", "size", "lag"])
         {
-            JsonElement folded = await broker.Api.GetAsync($"/page/partitions?filter=_offsets&order={order}");
+            JsonElement folded = await broker.Api.GetAsync($"partitions?filter=_offsets&order={order}");
             Assert.Equal((2, 4), (folded.GetProperty("total").GetInt32(), folded.GetProperty("hidden").GetInt32()));
             Assert.Equal(2, folded.GetProperty("rows").GetArrayLength());
-            JsonElement declined = await broker.Api.GetAsync($"/page/partitions?filter=_offsets&internal=false&order={order}");
+            JsonElement declined = await broker.Api.GetAsync($"partitions?filter=_offsets&internal=false&order={order}");
             Assert.Equal(2, declined.GetProperty("total").GetInt32());
-            JsonElement whole = await broker.Api.GetAsync($"/page/partitions?filter=_offsets&internal=on&order={order}");
+            JsonElement whole = await broker.Api.GetAsync($"partitions?filter=_offsets&internal=true&order={order}");
             Assert.Equal((6, 0), (whole.GetProperty("total").GetInt32(), whole.GetProperty("hidden").GetInt32()));
         }
     }

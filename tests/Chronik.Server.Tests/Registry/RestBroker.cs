@@ -36,8 +36,7 @@ public sealed class RestBroker : IAsyncLifetime, ICollectionFixture<RestBroker>
         }
 
         using HttpResponseMessage response = await Http.SendAsync(request);
-        string[] warnings = [.. response.Headers.Warning.Select(warning => warning.Text.Trim('"'))];
-        return new RestAnswer((int)response.StatusCode, await response.Content.ReadAsStringAsync()) { Warnings = string.Concat(warnings) };
+        return new RestAnswer((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     /// <summary>Adds a user with one permission on a topic.</summary>
@@ -61,7 +60,5 @@ public sealed class RestBroker : IAsyncLifetime, ICollectionFixture<RestBroker>
 
 internal sealed record RestAnswer(int Status, string Text)
 {
-    public string Warnings { get; init; } = "";
-
     public string? this[string path] => JsonElement.Parse(Text).Text(path);
 }

@@ -32,11 +32,13 @@ public sealed class RestTests(RestBroker broker)
     }
 
     [Fact]
-    public async Task A_flag_without_a_value_is_false_and_gets_one_warning()
+    public async Task A_lookup_takes_the_parameters_of_newer_clients_but_no_flag_without_a_value()
     {
         await broker.SendAsync("POST /subjects/bare/versions", Number);
-        RestAnswer listed = await broker.SendAsync("GET /subjects/bare/versions?deletedOnly");
-        Assert.Equal(("[1]", "deletedOnly has no value, so it counts as false"), (listed.Text, listed.Warnings));
+        Assert.Equal("[1]", (await broker.SendAsync("GET /subjects/bare/versions?findTags=a")).Text);
+        Assert.Equal("[]", (await broker.SendAsync("GET /associations/resources/-/bare?resourceType=topic&associationType=value")).Text);
+        RestAnswer refused = await broker.SendAsync("GET /subjects/bare/versions?deletedOnly");
+        Assert.Equal((400, "The parameter deletedOnly must be true or false."), (refused.Status, refused["message"]));
     }
 
     [Fact]

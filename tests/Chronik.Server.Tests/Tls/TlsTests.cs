@@ -157,7 +157,7 @@ public sealed class TlsTests : IAsyncLifetime
         string metrics = "";
         await Eventually.TrueAsync(async () => (metrics = await ScrapeAsync(http, host)).Length > 0);
         Assert.Matches(@"chronik_certificate_expiry_days{[^}]*file=""[^""]+broker.pem""[^}]*} (19\.99|20)\n", metrics);
-        string page = await http.GetStringAsync(new Uri(host.HttpAddress, "/page/cluster"));
+        string page = await http.GetStringAsync(new Uri(host.HttpAddress, "/api/v1/cluster"));
         Assert.Contains("\"certificateDays\":19", page, StringComparison.Ordinal);
         using KafkaClient latter = await ConnectAsync(host);
         Assert.Equal("CN=second", Subject(latter));

@@ -13,6 +13,9 @@ internal static class RecordJson
 {
     private const string Base64 = "Base64"; // For bytes that are not text, this follows the name of the field.
 
+    public static readonly IReadOnlyList<string> Fields =
+        ["key", "key" + Base64, "value", "value" + Base64, "headers", "timestamp", "topic", "partition", "offset"];
+
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static void Write(IBufferWriter<byte> output, int partition, in RecordView record)

@@ -26,7 +26,6 @@ internal sealed class ClusterClient : IDisposable
     private static readonly TimeSpan RestoreTimeout = TimeSpan.FromMinutes(5); // The node first lists the whole object store.
 
     private readonly HttpClient _http;
-    private readonly HttpWarnings _warnings = new();
 
     /// <param name="address">HOST:PORT, or a URL.</param>
     /// <param name="security">The login and TLS; null for neither.</param>
@@ -192,7 +191,6 @@ internal sealed class ClusterClient : IDisposable
             using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
             hasResult = response.IsSuccessStatusCode || (takesConflict && response.StatusCode == HttpStatusCode.Conflict);
             status = response.StatusCode;
-            foreach (string warning in _warnings.NewIn(response)) Warn?.Invoke(warning);
             bool hasLines = hasResult && eachLine is not null && response.Content.Headers.ContentType?.MediaType == "application/x-ndjson";
             body = hasLines ? await ReadLinesAsync(response) : await response.Content.ReadAsStringAsync(limit.Token);
         }

@@ -21,7 +21,6 @@ internal sealed class RegistryClient(string address, Session session) : IDisposa
 
     private readonly HttpClient _http = HttpClients.Open("--registry", address.TrimEnd('/') + "/", session.Dialer.Security);
     private readonly Dictionary<(string Subject, int Version), ParsedSchema> _referenced = [];
-    private readonly HttpWarnings _warnings = new();
 
     public static string PathOf(string subject) => $"subjects/{Uri.EscapeDataString(subject)}";
 
@@ -42,7 +41,6 @@ internal sealed class RegistryClient(string address, Session session) : IDisposa
         try
         {
             using HttpResponseMessage response = await _http.SendAsync(request, limit.Token);
-            foreach (string warning in _warnings.NewIn(response)) session.Terminal.Warn(warning);
             if (response is { IsSuccessStatusCode: false, Content.Headers.ContentLength: 0 })
                 throw new CommandException($"{address} answers with status {(int)response.StatusCode}. Its log may say why.");
             JsonElement answer = JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(limit.Token));

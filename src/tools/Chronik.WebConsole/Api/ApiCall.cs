@@ -35,7 +35,7 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
     public MetadataImage Metadata => api.Node.Metadata;
 
     /// <summary>True if a change is only to be described.</summary>
-    public bool IsDry => context.IsFlagSet(DryRun.Name);
+    public bool IsDry => context.IsFlagSet(InputCheck.DryRun);
 
     /// <summary>Connects on first use. Its work ends when the caller goes away.</summary>
     public KafkaCluster Cluster => _cluster ??= api.Connect(Caller.Client, Timeout, context.RequestAborted);

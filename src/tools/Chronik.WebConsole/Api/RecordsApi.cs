@@ -51,8 +51,7 @@ internal static class RecordsApi
         TopicImage image = call.RequireTopic(AclOperation.Write);
         if (TopicNames.IsInternal(image.Name))
             throw ApiException.BadRequest($"{image.Name} belongs to the brokers: clients cannot write to it");
-        NewRecord unencoded = Read(body); // It allows unknown fields, unlike all other bodies.
-        if (!call.IsDry && DryRun.IsAskedIn(body)) throw ApiException.BadRequest(DryRun.Refusal(routeHasDryRun: true).Reason);
+        NewRecord unencoded = Read(body);
         SchemaEncoder? keys = await CallerSchemas.EncoderAsync(call, image.Name, isKey: true);
         NewRecord record = SchemaEncoder.Encode(unencoded, keys, await CallerSchemas.EncoderAsync(call, image.Name, isKey: false));
         DeliverAt? deliverAt = DeliverAt.Of(call, image);
@@ -95,7 +94,10 @@ internal static class RecordsApi
     {
         try
         {
-            return body.ValueKind == JsonValueKind.Object ? RecordJson.Read(body) : throw new JsonException("it is not an object");
+            if (body.ValueKind != JsonValueKind.Object) throw new JsonException("it is not an object");
+            return body.EnumerateObject().Select(field => field.Name).Except(RecordJson.Fields).FirstOrDefault() is { } unknown
+                ? throw new JsonException($"the field '{unknown}' is unknown; there are: {string.Join(", ", RecordJson.Fields)}")
+                : RecordJson.Read(body);
         }
         catch (JsonException e)
         {

@@ -62,9 +62,8 @@ internal sealed class ApiRoutes(Func<ConsoleApi?> api, HttpCommandLog commands) 
 
     private static RouteInput InputOf(ApiRoute route) => new()
     {
-        Parameters = [.. route.Parameters.Select(one => one.Name).Where(name => name != DryRun.Name)],
-        Flags = route.IsChange ? [DryRun.Name] : [],
-        IsStrict = true,
+        Parameters = [.. route.Parameters.Select(one => one.Name).Where(name => name != InputCheck.DryRun)],
+        Flags = route.IsChange ? [InputCheck.DryRun] : [],
         HasBody = route.Body is not null,
     };
 

@@ -29,10 +29,8 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     private const string UseAgain = "Use the broker again";
 
     private static readonly RouteAccess Operators = new(HttpAudience.Operators, CrossSiteCheck.Commands);
-    private static readonly RouteInput AllTopics = new() { Refused = ["topic", "partition"] };
-    private static readonly RouteInput WholeCluster = new() { Refused = [.. AllTopics.Refused, "node", "broker"] };
-    private static readonly RouteInput OnlyDryRun = AllTopics with { Flags = [DryRun.Name], IsStrict = true };
-    private static readonly RouteInput OnlyCount = AllTopics with { Parameters = ["count"], IsStrict = true };
+    private static readonly RouteInput OnlyDryRun = new() { Flags = [InputCheck.DryRun] };
+    private static readonly RouteInput OnlyCount = new() { Parameters = ["count"] };
 
     public override IEnumerable<HttpRoute> Routes =>
     [
@@ -42,21 +40,20 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
             .Does("200 if the broker may stop, or 409 with the reasons"),
         BrokerChange("POST", "/cluster/nodes/{node}/demote", DemoteAsync, OnlyDryRun).Does("Let other brokers lead, and move no data"),
         BrokerChange("DELETE", "/cluster/nodes/{node}/demote", DemoteAsync, OnlyDryRun).Does("Let the broker lead again"),
-        BrokerChange("POST", "/cluster/nodes/{node}/drain", DrainAsync, AllTopics).Does("Move all replicas off the broker"),
-        BrokerChange("POST", "/cluster/nodes/{node}/remove", RemoveAsync, AllTopics).Does("Drain the broker, and remove it"),
-        BrokerChange("POST", "/cluster/nodes/{node}/standby", MakeStandbyAsync, AllTopics).Does("Make the broker a standby"),
-        BrokerChange("DELETE", "/cluster/nodes/{node}/drain", UseAgainAsync, AllTopics).Does(UseAgain),
-        BrokerChange("DELETE", "/cluster/nodes/{node}/remove", UseAgainAsync, AllTopics).Does(UseAgain),
-        BrokerChange("DELETE", "/cluster/nodes/{node}/standby", UseAgainAsync, AllTopics).Does(UseAgain),
-        WithDryRun("/cluster/balance", BalanceAsync, WholeCluster).Does("Spread replicas and leaders evenly"),
+        BrokerChange("POST", "/cluster/nodes/{node}/drain", DrainAsync).Does("Move all replicas off the broker"),
+        BrokerChange("POST", "/cluster/nodes/{node}/remove", RemoveAsync).Does("Drain the broker, and remove it"),
+        BrokerChange("POST", "/cluster/nodes/{node}/standby", MakeStandbyAsync).Does("Make the broker a standby"),
+        BrokerChange("DELETE", "/cluster/nodes/{node}/drain", UseAgainAsync).Does(UseAgain),
+        BrokerChange("DELETE", "/cluster/nodes/{node}/remove", UseAgainAsync).Does(UseAgain),
+        BrokerChange("DELETE", "/cluster/nodes/{node}/standby", UseAgainAsync).Does(UseAgain),
+        WithDryRun("/cluster/balance", BalanceAsync, RouteInput.None).Does("Spread replicas and leaders evenly"),
         WithDryRun("/cluster/replicas", ChangeFactorAsync, OnlyCount).Does("Change the replication factor of all topics"),
         WithDryRun("/cluster/topics/{topic}/replicas", ChangeFactorAsync, OnlyCount).Does("Change the replication factor of a topic"),
-        Route("DELETE", "/cluster/moves", CancelMovesAsync, WholeCluster).Does("Cancel all moves, and pause the balancer"),
-        WithDryRun("/cluster/level", RaiseLevelAsync, WholeCluster with { Parameters = ["level"] }).Does("Raise the level, for good"),
-        WithDryRun("/cluster/restore", RestoreAsync, AllTopics with { Flags = ["force", "latest", "exact"] })
+        Route("DELETE", "/cluster/moves", CancelMovesAsync).Does("Cancel all moves, and pause the balancer"),
+        WithDryRun("/cluster/level", RaiseLevelAsync, new() { Parameters = ["level"] }).Does("Raise the level, for good"),
+        WithDryRun("/cluster/restore", RestoreAsync, new() { Flags = ["force", "latest", "exact"] })
             .Does("Restore a lost cluster into this one. `latest` and `exact` exclude each other"),
-        // A trial has its own route. An older node would ignore a parameter, run a real restore, and become the store's owner.
-        WithDryRun("/cluster/restore/trial", RestoreTrialAsync, AllTopics with { Parameters = ["from"], Flags = ["latest", "exact"] })
+        WithDryRun("/cluster/restore/trial", RestoreTrialAsync, new() { Parameters = ["from"], Flags = ["latest", "exact"] })
             .Does("Restore from the store of another cluster, and only read that store"),
         Route("POST", "/cluster/backup", BackUpAsync)
             .Does("Copy now. Answers with a line of JSON each second. The last has `ended`, and `fault` is null if the backup is complete"),
@@ -127,18 +124,14 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     private static HttpRoute Route(string method, string pattern, RequestDelegate serve, RouteInput? input = null) =>
         new(method, pattern, Operators, serve) { Input = input ?? RouteInput.None };
 
-    private static HttpRoute BrokerChange(string method, string pattern, Func<HttpContext, NodeId, Task> command, RouteInput input) =>
-        Route(method, pattern, context => WithBrokerAsync(context, command), method == "POST" ? NoCancel(input) : input);
-
-    /// <summary>The commands' --cancel is the method DELETE. A POST that ignored it would do the opposite.</summary>
-    private static RouteInput NoCancel(RouteInput input) => input with { Refused = [.. input.Refused, "cancel"] };
+    private static HttpRoute BrokerChange(
+        string method, string pattern, Func<HttpContext, NodeId, Task> command, RouteInput? input = null) =>
+        Route(method, pattern, context => WithBrokerAsync(context, command), input);
 
     /// <summary>A POST whose command learns whether it is a dry run.</summary>
-    private static HttpRoute WithDryRun(string pattern, Func<HttpContext, bool, Task> command, RouteInput input) =>
-        new("POST", pattern, Operators, context => command(context, context.IsFlagSet(DryRun.Name)))
-        {
-            Input = NoCancel(input) with { Flags = [.. input.Flags, DryRun.Name] },
-        };
+    private static HttpRoute WithDryRun(string pattern, Func<HttpContext, bool, Task> command, RouteInput input) => Route(
+        "POST", pattern, context => command(context, context.IsFlagSet(InputCheck.DryRun)),
+        input with { Flags = [.. input.Flags, InputCheck.DryRun] });
 
     /// <param name="granted">The message if the command succeeds. A note of the controller follows it.</param>
     private static async Task AnswerAsync(HttpContext context, Task<ItemResult> command, string granted)
@@ -200,7 +193,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     private Task DemoteAsync(HttpContext context, NodeId id)
     {
         bool demotes = HttpMethods.IsPost(context.Request.Method);
-        bool isDry = context.IsFlagSet(DryRun.Name);
+        bool isDry = context.IsFlagSet(InputCheck.DryRun);
         string granted = (demotes, isDry) switch
         {
             (true, false) => $"Broker {id.Value} is demoted.",

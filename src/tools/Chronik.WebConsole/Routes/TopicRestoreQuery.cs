@@ -7,7 +7,7 @@ namespace Chronik.WebConsole;
 /// <summary>Reads the parameters of /cluster/backup/topics/NAME/restore.</summary>
 internal static class TopicRestoreQuery
 {
-    public static RouteInput Input { get; } = new() { Parameters = ["as", "id", "until", "until-offset"], IsStrict = true };
+    public static RouteInput Input { get; } = new() { Parameters = ["as", "id", "until", "until-offset"] };
 
     /// <exception cref="FormatException">A parameter is missing or wrong.</exception>
     public static TopicRestoreRequest Read(string topic, IQueryCollection query)
