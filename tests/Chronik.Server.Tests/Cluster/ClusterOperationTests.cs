@@ -60,7 +60,7 @@ public sealed class ClusterOperationTests : IAsyncLifetime
         await RefusedAsync(host, HttpMethod.Post, "/cluster/nodes/1/demote?dry-run", HttpStatusCode.BadRequest, "true or false");
         await RefusedAsync(host, HttpMethod.Delete, "/cluster/nodes/1/demote?dryrun=true", HttpStatusCode.BadRequest, "dryrun is not");
         await RefusedAsync(host, HttpMethod.Get, "/cluster/balance", HttpStatusCode.MethodNotAllowed, "POST");
-        await RefusedAsync(host, HttpMethod.Post, "/cluster/nodes/1/remove?dry-run=true", HttpStatusCode.BadRequest, "has no dry run");
+        await RefusedAsync(host, HttpMethod.Post, "/cluster/nodes/1/remove?dry-run=true", HttpStatusCode.BadRequest, "there are: none");
         await RefusedAsync(host, HttpMethod.Post, "/cluster/balance?dry-run=perhaps", HttpStatusCode.BadRequest, "true or false");
         await RefusedAsync(host, HttpMethod.Post, "/cluster/balance?rehearse=true", HttpStatusCode.BadRequest, "there are: dry-run");
         await RefusedAsync(host, HttpMethod.Post, "/cluster/level?level=high", HttpStatusCode.BadRequest, "level=high");
