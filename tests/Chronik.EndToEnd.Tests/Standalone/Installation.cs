@@ -26,9 +26,6 @@ public sealed class Installation : ICollectionFixture<Installation>, IDisposable
         "DOTNET_ADD_GLOBAL_TOOLS_TO_PATH=false", "DOTNET_TieredPGO=0", // The latter saves CPU time in short commands.
     ];
 
-    public static string VersionIn(string packages) =>
-        Path.GetFileNameWithoutExtension(Assert.Single(Directory.GetFiles(packages, "Chronik.Akka.*.nupkg")))["Chronik.Akka.".Length..];
-
     public static string OutputOf(string project) => Path.Combine(project, "bin", "published");
 
     /// <summary>Runs deploy/install, unless another test has done so. Returns the version of the packages.</summary>
@@ -36,7 +33,8 @@ public sealed class Installation : ICollectionFixture<Installation>, IDisposable
     {
         _installed ??= RunAsync("bash", Path.Combine(Shell.Repository, "deploy", "install"), $"file://{Shell.Repository}", Packages);
         await _installed;
-        return VersionIn(Packages);
+        string package = Assert.Single(Directory.GetFiles(Packages, "Chronik.Akka.*.nupkg"));
+        return Path.GetFileNameWithoutExtension(package)["Chronik.Akka.".Length..];
     }
 
     /// <summary>Copies a project of tests/programs, and returns its new folder.</summary>

@@ -65,10 +65,6 @@ public sealed class MetadataImage : ITopicCatalogue
             ? topic.Partitions[group.Partition]
             : null;
 
-    [Obsolete("GroupId is called PartitionId now.")]
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public PartitionImage? Find(GroupId group) => Find(new PartitionId(group.Topic, group.Partition));
-
     /// <summary>The configs that a resource has of its own. A topic must exist.</summary>
     public ImmutableSortedDictionary<string, string> ConfigsOf(ConfigResource resource) => resource.Kind switch
     {

@@ -36,11 +36,6 @@ public sealed class Partition
 
     public PartitionId Id { get; }
 
-    /// <summary>The former name of <see cref="Id"/>.</summary>
-    [Obsolete("It is called Id now.", true)]
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public GroupId Group => Id;
-
     public IActorRef Replica { get; }
 
     /// <summary>
