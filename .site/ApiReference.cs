@@ -14,7 +14,7 @@ internal sealed class ApiReference(string list, string folder)
 
     private readonly string[] _listed = File.ReadAllLines(list);
 
-    /// <summary>DocFX omits the types with EditorBrowsable(Never). Exactly the listed types must remain.</summary>
+    /// <summary>The reference must have exactly the listed types.</summary>
     public IEnumerable<string> Compare()
     {
         string[] shown =

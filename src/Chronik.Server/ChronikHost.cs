@@ -110,7 +110,7 @@ public sealed class ChronikHost : IAsyncDisposable
         _options.Cluster is null ? null : ((ExtendedActorSystem)Actors).Provider.DefaultAddress.Port;
 
     /// <summary>The node; null until the storage is open.</summary>
-    public IBrokerNode? Node => _node;
+    internal IBrokerNode? Node => _node;
 
     /// <summary>The line that the executable prints once it serves clients.</summary>
     public string ReadyLine

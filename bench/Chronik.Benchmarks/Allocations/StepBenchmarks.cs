@@ -32,7 +32,7 @@ public class StepBenchmarks
     }
 
     [Benchmark]
-    public KafkaError Validate() => RecordBatchValidator.Validate(_batch, Rules, out _, out _);
+    public bool Validate() => RecordBatchValidator.Validate(_batch, Rules, out _, out _) == KafkaError.None;
 
     [Benchmark]
     public void Stamp() => RecordBatchStamp.Place(_batch, new KafkaOffset(12), new LeaderEpoch(3));

@@ -4,8 +4,7 @@ namespace Chronik.Groups;
 /// Asks whether an expression is valid. To compile a long one takes seconds, so the caller runs <see cref="Run"/> elsewhere, and reports
 /// it with <see cref="GroupCoordinator.Checked"/>, also if it throws.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ExpressionCheck
+internal sealed class ExpressionCheck
 {
     internal ExpressionCheck(string expression) => Expression = expression;
 

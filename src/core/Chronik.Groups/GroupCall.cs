@@ -5,8 +5,7 @@ namespace Chronik.Groups;
 /// <summary>Who sent a request, as DescribeGroups shows it.</summary>
 /// <param name="ClientId">The client id of the request header; empty when the client gave none.</param>
 /// <param name="ClientHost">The client's address in Kafka's form, for example <c>/127.0.0.1</c>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RequestOrigin(string ClientId, string ClientHost)
+internal readonly record struct RequestOrigin(string ClientId, string ClientHost)
 {
     /// <summary>Says whether the client may see a topic; null when it may see all. Thread-safe.</summary>
     public Func<string, bool>? MaySee { get; init; }

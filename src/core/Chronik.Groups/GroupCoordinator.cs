@@ -28,8 +28,7 @@ namespace Chronik.Groups;
 /// Invariants, checked at run time: writes are reported in the order of their ids; each request is answered exactly once; a classic group
 /// changes its state only along the arrows above.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GroupCoordinator : Coordinator
+internal sealed class GroupCoordinator : Coordinator
 {
     private readonly GroupTable _table;
     private readonly Rebalances _rebalances;

@@ -7,8 +7,7 @@ namespace Chronik.Groups;
 /// <summary>
 /// Responses that refuse a whole request, in the form of each API and version. Public for requests that never reach a coordinator.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GroupResponses
+internal static class GroupResponses
 {
     /// <summary>The response to <paramref name="request"/> with <paramref name="error"/> in every error field.</summary>
     /// <param name="message">The reason, for heartbeats and for changes of a share group's offsets.</param>

@@ -6,8 +6,7 @@ namespace Chronik.Groups;
 /// Asks which topics match a group's expressions. To match thousands of names takes time, so the caller runs <see cref="Find"/> elsewhere,
 /// and reports the result with <see cref="GroupCoordinator.Found"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TopicSearch
+internal sealed class TopicSearch
 {
     private readonly ITopicCatalogue _topics;
     private readonly Func<string, bool>? _maySee;

@@ -4,8 +4,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>The topics that brokers create for themselves.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class InternalTopics
+internal static class InternalTopics
 {
     internal const string OffsetsFactor = "offsets.topic.replication.factor";
     internal const string TransactionStateFactor = "transaction.state.log.replication.factor";

@@ -7,8 +7,7 @@ namespace Chronik.Metadata;
 /// Decides on the items of a command in order, and applies the records of each before the next one. A refused item adds no records and does
 /// not stop the others. The rules are in the classes named <c>...Commands</c>.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MetadataMachine
+internal static class MetadataMachine
 {
     /// <summary>
     /// Returns the records that carry out a command, and the results for the client. The image must include all records of earlier

@@ -4,8 +4,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>Chooses the voters of the metadata's Raft group: replaces those that leave, and adds some as the cluster grows.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MetadataVoters
+internal static class MetadataVoters
 {
     private const int DefaultVoters = 3;
     private const int LargeClusterVoters = 5; // For a cluster that was created by 5 or more nodes.

@@ -6,8 +6,7 @@ namespace Chronik.Metadata;
 /// The range of levels (<see cref="FeatureLevel"/>) that a broker supports. Two brokers can work together if their ranges overlap. Each
 /// broker must support its cluster's level.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ProtocolVersions(int Min, int Max)
+internal readonly record struct ProtocolVersions(int Min, int Max)
 {
     public static readonly ProtocolVersions First = new(1, 1);
 

@@ -1,8 +1,7 @@
 namespace Chronik.Metadata;
 
 /// <summary>The names of internal topics, and the rules for topic names.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TopicNames
+internal static class TopicNames
 {
     /// <summary>Holds committed offsets and groups.</summary>
     public const string ConsumerOffsets = "__consumer_offsets";

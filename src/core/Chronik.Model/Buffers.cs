@@ -9,8 +9,7 @@ namespace Chronik.Model;
 /// pool.
 /// </summary>
 /// <remarks>Counting is thread-safe. The owner writes the bytes before it shares the buffer.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PooledBuffer
+internal sealed class PooledBuffer
 {
     private readonly BufferPool _pool;
     private readonly byte[] _array;
@@ -79,8 +78,7 @@ public sealed class PooledBuffer
 }
 
 /// <summary>A part of a <see cref="PooledBuffer"/>, in bytes. Copying the struct does not add a reference.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BufferSlice(PooledBuffer? Buffer, int Start, int Length)
+internal readonly record struct BufferSlice(PooledBuffer? Buffer, int Start, int Length)
 {
     public static readonly BufferSlice Empty = default;
 
@@ -97,8 +95,7 @@ public readonly record struct BufferSlice(PooledBuffer? Buffer, int Start, int L
 /// Lends pinned blocks of 4 KiB to 8 MiB, in powers of two, and keeps a limited number of returned ones. Allocates larger blocks each time.
 /// Has no limit for lent memory: callers charge the client's quota first. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BufferPool
+internal sealed class BufferPool
 {
     private const int SmallestShift = 12; // 4 KiB: the blocks of size class 0. Each further class doubles the size.
     private const int LargestShift = 23; // 8 MiB. New pinned blocks cause full collections, which are slow with many partitions.

@@ -1,8 +1,7 @@
 namespace Chronik.Metadata; // Released in that assembly, which forwards these types.
 
 /// <summary>The values are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ConfigResourceKind : byte
+internal enum ConfigResourceKind : byte
 {
     Topic = 2,
 
@@ -17,8 +16,7 @@ public enum ConfigResourceKind : byte
 }
 
 /// <summary>The values are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ConfigOperation : byte
+internal enum ConfigOperation : byte
 {
     Set = 0,
 
@@ -31,5 +29,4 @@ public enum ConfigOperation : byte
 
 /// <param name="Operation">A value that is not in the enumeration is refused.</param>
 /// <param name="Value">The value or the list items; null only for <see cref="ConfigOperation.Delete"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigChange(string Key, ConfigOperation Operation, string? Value);
+internal sealed record ConfigChange(string Key, ConfigOperation Operation, string? Value);

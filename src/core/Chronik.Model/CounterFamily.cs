@@ -7,8 +7,7 @@ namespace Chronik.Model;
 /// A counter that exports each series from the start, with the value 0. An ordinary counter has no series before its first event, so rates
 /// miss that event. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CounterFamily
+internal sealed class CounterFamily
 {
     private readonly ConcurrentDictionary<string, CounterSeries> _series = new();
     private readonly string[] _labels;
@@ -38,8 +37,7 @@ public sealed class CounterFamily
 }
 
 /// <summary>The counter for one combination of label values. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CounterSeries
+internal sealed class CounterSeries
 {
     private readonly KeyValuePair<string, object?>[] _tags;
     private long _value;

@@ -7,8 +7,7 @@ namespace Chronik.Model;
 /// interlocked operation. Thread-safe.
 /// </summary>
 /// <remarks>Each bucket is at most 25 % wider than the one before, so a percentile is at most 25 % too large.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DurationCounts
+internal sealed class DurationCounts
 {
     private const int BucketsPerDoubling = 4;
     private const int Doublings = 32; // Microseconds, up to about 1 hour.

@@ -3,8 +3,7 @@ using System.Diagnostics.Metrics;
 namespace Chronik.Model;
 
 /// <summary>Creates histograms of durations. All have the same buckets, so that they can be compared.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DurationHistogram
+internal static class DurationHistogram
 {
     /// <summary>
     /// The upper bounds of the buckets, in seconds. Answers from the cache take about 0.1 ms, and only waiting requests take 30 s. Without

@@ -1,8 +1,7 @@
 namespace Chronik.Model;
 
 /// <summary>Where a share group begins to read a partition that it has not read before.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ShareOffsetReset
+internal enum ShareOffsetReset
 {
     Latest,
 
@@ -14,8 +13,7 @@ public enum ShareOffsetReset
 
 /// <summary>In which directions a group may change its protocol while it has members.</summary>
 [Flags]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum GroupMigration
+internal enum GroupMigration
 {
     Disabled = 0,
 
@@ -29,8 +27,7 @@ public enum GroupMigration
 }
 
 /// <summary>The configs of one group: its own where it has some, otherwise the broker's. They may change at any time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupConfig
+internal sealed record GroupConfig
 {
     /// <summary>The broker's config for <see cref="Migration"/>.</summary>
     public const string MigrationKey = "group.consumer.migration.policy";
@@ -80,8 +77,7 @@ public sealed record GroupConfig
 }
 
 /// <summary>The times of a group protocol with heartbeats.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupTimings
+internal sealed record GroupTimings
 {
     /// <summary>session.timeout.ms: a member without a heartbeat for this long is removed.</summary>
     public int SessionTimeoutMs { get; init; } = 45_000;

@@ -1,8 +1,7 @@
 namespace Chronik.Model;
 
 /// <summary>The topics of the cluster at one moment. Immutable: a change makes another catalogue.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ITopicCatalogue
+internal interface ITopicCatalogue
 {
     IEnumerable<string> TopicNames { get; }
 
@@ -13,5 +12,4 @@ public interface ITopicCatalogue
     CataloguedTopic? FindTopic(TopicId id);
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CataloguedTopic(string Name, TopicId Id, int PartitionCount);
+internal readonly record struct CataloguedTopic(string Name, TopicId Id, int PartitionCount);

@@ -13,8 +13,7 @@ public readonly record struct NodeId(int Value)
 }
 
 /// <summary>A Raft term (Raft paper, section 5.1). Starts at 0 and only grows.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Term(long Value) : IComparable<Term>
+internal readonly record struct Term(long Value) : IComparable<Term>
 {
     /// <summary>The term before the first election.</summary>
     public static readonly Term Zero = new(0);
@@ -38,8 +37,7 @@ public readonly record struct Term(long Value) : IComparable<Term>
 }
 
 /// <summary>A position in a partition's Raft log, not a Kafka offset. The first entry has index 1.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
+internal readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {
     /// <summary>The position before the first entry.</summary>
     public static readonly LogIndex Zero = new(0);
@@ -67,8 +65,7 @@ public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 
 /// <summary>The offset of a record in a partition, as clients see it, not a Raft index. The first record has offset 0.</summary>
 /// <param name="Value">-1 for <see cref="Unknown"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KafkaOffset(long Value) : IComparable<KafkaOffset>
+internal readonly record struct KafkaOffset(long Value) : IComparable<KafkaOffset>
 {
     public static readonly KafkaOffset Zero = new(0);
 
@@ -93,8 +90,7 @@ public readonly record struct KafkaOffset(long Value) : IComparable<KafkaOffset>
 
 /// <summary>Kafka's leader epoch: the Raft term of the leader that appended a batch, as a 32-bit number.</summary>
 /// <param name="Value">-1 for <see cref="Unknown"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaderEpoch(int Value)
+internal readonly record struct LeaderEpoch(int Value)
 {
     public static readonly LeaderEpoch Unknown = new(-1);
 
@@ -105,8 +101,7 @@ public readonly record struct LeaderEpoch(int Value)
 }
 
 /// <summary>A topic's id (KIP-516). A topic that is deleted and created again under the same name gets a new id.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TopicId(Guid Value)
+internal readonly record struct TopicId(Guid Value)
 {
     public static readonly TopicId None = new(Guid.Empty);
 
@@ -138,8 +133,7 @@ public readonly record struct TopicId(Guid Value)
 }
 
 /// <summary>Identifies a partition, and its Raft group, by values that never change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PartitionId(TopicId Topic, int Partition)
+internal readonly record struct PartitionId(TopicId Topic, int Partition)
 {
     /// <summary>The partition of the cluster's metadata.</summary>
     public static readonly PartitionId Metadata = new(TopicId.ClusterMetadata, 0);
@@ -148,8 +142,7 @@ public readonly record struct PartitionId(TopicId Topic, int Partition)
 }
 
 /// <summary>Identifies a partition by its topic's name, as clients do.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TopicPartition(string Topic, int Partition)
+internal readonly record struct TopicPartition(string Topic, int Partition)
 {
     public override string ToString() => $"{Topic}-{Partition}";
 }

@@ -4,8 +4,7 @@ using System.Runtime.CompilerServices;
 namespace Chronik.Model;
 
 /// <summary>Checks that also run in Release builds. A violation stops the partition where it happens, never the node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Invariant
+internal static class Invariant
 {
     public static void Require([DoesNotReturnIf(false)] bool condition, [CallerArgumentExpression(nameof(condition))] string? what = null)
     {
@@ -17,5 +16,4 @@ public static class Invariant
 }
 
 /// <summary>An invariant was violated. The owner of the state must stop, and must not try to repair it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class InvariantViolationException(string message) : Exception(message);
+internal sealed class InvariantViolationException(string message) : Exception(message);

@@ -1,8 +1,7 @@
 namespace Chronik.Model;
 
 /// <summary>The error codes of the Kafka protocol, with their wire values. Clients retry those that are marked as retriable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum KafkaError : short
+internal enum KafkaError : short
 {
     UnknownServerError = -1,
     None = 0,

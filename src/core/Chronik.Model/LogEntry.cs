@@ -1,7 +1,6 @@
 namespace Chronik.Model;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum EntryKind : byte
+internal enum EntryKind : byte
 {
     /// <summary>The first entry of a new leader (Raft paper, section 8).</summary>
     NoOp = 0,
@@ -33,12 +32,10 @@ public enum EntryKind : byte
 /// truncation.
 /// </param>
 /// <param name="Payload">May be empty after the entry was applied. The WAL still has the bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LogEntry(LogIndex Index, Term Term, EntryKind Kind, KafkaOffset NextOffset, BufferSlice Payload);
+internal readonly record struct LogEntry(LogIndex Index, Term Term, EntryKind Kind, KafkaOffset NextOffset, BufferSlice Payload);
 
 /// <summary>
 /// The persistent state of a Raft member (Raft paper, figure 2). It must be on disk before the member sends a message that depends on it.
 /// </summary>
 /// <param name="Vote">The candidate that got this node's vote in that term, or none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HardState(Term Term, NodeId Vote);
+internal readonly record struct HardState(Term Term, NodeId Vote);

@@ -1,8 +1,7 @@
 namespace Chronik.Model;
 
 /// <summary>Suggests a correction for a misspelled word.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Nearest
+internal static class Nearest
 {
     /// <summary>Returns the most similar candidate; null if none is similar enough.</summary>
     public static string? To(string word, IEnumerable<string> candidates)

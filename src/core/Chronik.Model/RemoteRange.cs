@@ -11,8 +11,7 @@ namespace Chronik.Model;
 /// The largest timestamp, or the time of the copy for records without timestamps. If <paramref name="Bytes"/> is 0 it is unknown, and
 /// retention time does not apply.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RemoteRange(
+internal readonly record struct RemoteRange(
     KafkaOffset First, KafkaOffset Next, LeaderEpoch Epoch, KafkaOffset LogStart, long Bytes = 0, long MaxTimestamp = long.MaxValue)
 {
     /// <summary>0 for the first upload of these records. A leader numbers rewritten and joined objects, so each has its own name.</summary>

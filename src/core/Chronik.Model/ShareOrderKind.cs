@@ -1,8 +1,7 @@
 namespace Chronik.Model;
 
 /// <summary>The kinds of requests from a share group's coordinator to the leader of a partition.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ShareOrderKind
+internal enum ShareOrderKind
 {
     /// <summary>Begin to deliver records. Has no effect if the group reads the partition already.</summary>
     Begin,

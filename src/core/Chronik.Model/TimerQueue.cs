@@ -6,8 +6,7 @@ namespace Chronik.Model;
 /// Timers, at most one per key. Postponing a timer, which each heartbeat does, only stores its new time. The queue corrects the timer's
 /// position when it reaches it. Setting a timer to an earlier time requeues it at once, so that old positions do not pile up.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TimerQueue<TKey> where TKey : notnull
+internal sealed class TimerQueue<TKey> where TKey : notnull
 {
     private readonly Dictionary<TKey, Deadline> _deadlines = [];
     private readonly SortedSet<Deadline> _queue = new(Comparer<Deadline>.Create((left, right) =>

@@ -1,8 +1,7 @@
 namespace Chronik.Model;
 
 /// <summary>When the leader acknowledges a record.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Durability
+internal enum Durability
 {
     /// <summary>When a majority of the replicas has synced the record to disk.</summary>
     Fsync,
@@ -12,8 +11,7 @@ public enum Durability
 }
 
 /// <summary>The source of a record's timestamp.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TimestampType
+internal enum TimestampType
 {
     CreateTime,
 
@@ -21,8 +19,7 @@ public enum TimestampType
     LogAppendTime,
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicConfig
+internal sealed record TopicConfig
 {
     /// <summary>cleanup.policy contains compact: the log keeps the last record of each key.</summary>
     public required bool IsCompacted { get; init; }

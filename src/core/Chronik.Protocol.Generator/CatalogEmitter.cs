@@ -7,7 +7,7 @@ internal static class CatalogEmitter
     {
         CodeText code = Begin();
         code.Summary("The APIs of the Kafka protocol that a client may call, by their wire value.");
-        code.HideNextType().Open("public enum ApiKey : short");
+        code.Open("internal enum ApiKey : short");
         foreach (Schema api in apis) code.Summary($"{api.Name}, versions {api.Versions}.").Line($"{api.Name} = {api.Key},");
         return code.Close().ToString();
     }

@@ -31,8 +31,5 @@ internal sealed class CodeText
         return Line("}" + after);
     }
 
-    /// <summary>Hides the next type from the IntelliSense of users.</summary>
-    public CodeText HideNextType() => Line("[System.ComponentModel.EditorBrowsable(System.ComponentModel.EditorBrowsableState.Never)]");
-
     public override string ToString() => _text.ToString();
 }

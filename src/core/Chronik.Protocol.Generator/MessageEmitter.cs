@@ -11,8 +11,8 @@ internal static class MessageEmitter
         code.Line("namespace Chronik.Protocol.Messages;").Line();
 
         Schema schema = message.Schema;
-        code.Summary(About(message)).HideNextType();
-        code.Open($"{(schema.IsInternal ? "internal" : "public")} sealed class {message.Name} : {Interfaces(message)}");
+        code.Summary(About(message));
+        code.Open($"internal sealed class {message.Name} : {Interfaces(message)}");
         if (schema.IsApi)
         {
             code.Summary("The API that the message belongs to.").Line($"public static ApiKey ApiKey => ApiKey.{schema.Name};").Line();

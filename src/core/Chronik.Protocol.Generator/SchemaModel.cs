@@ -131,8 +131,6 @@ internal sealed class Schema
 
     public bool IsApi { get; set; }
 
-    public bool IsInternal { get; set; }
-
     public VersionRange Versions { get; set; }
 
     /// <summary>The lowest version that Kafka still serves.</summary>

@@ -59,9 +59,6 @@ internal sealed class SchemaParser
             case "record-key" or "record-value":
                 ParseNameAndKey(words, at, hasKey: true);
                 break;
-            case "internal":
-                _schema.IsInternal = true;
-                break;
             case "versions":
                 _schema.Versions = Range(Word(words, 1, at), short.MaxValue, at);
                 _schema.MinServedVersion = _schema.Versions.Low;

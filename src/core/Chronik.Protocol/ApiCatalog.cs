@@ -7,8 +7,7 @@ namespace Chronik.Protocol;
 /// <param name="MaxVersion">The highest version that can be read and written.</param>
 /// <param name="MinServedVersion">The lowest version that Kafka 4.3 serves.</param>
 /// <param name="FirstFlexibleVersion">The first version with compact encodings and tagged fields, or <see cref="NeverFlexible"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ApiInfo(
+internal sealed record ApiInfo(
     ApiKey Key, string Name, short MinVersion, short MaxVersion, short MinServedVersion, short FirstFlexibleVersion)
 {
     /// <summary>For an API without flexible versions.</summary>
@@ -23,8 +22,7 @@ public sealed record ApiInfo(
 }
 
 /// <summary>All APIs that Chronik can read and write, also those that it does not serve.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ApiCatalog
+internal static class ApiCatalog
 {
     /// <summary>In the order of their keys.</summary>
     public static ImmutableArray<ApiInfo> All { get; } = [.. ApiSchemas.All()];

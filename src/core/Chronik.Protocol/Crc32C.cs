@@ -9,8 +9,7 @@ namespace Chronik.Protocol;
 /// The instruction takes three cycles, but one can start in each cycle. So the code processes three parts of equal length in parallel. CRCs
 /// are linear, so a table can move the CRC of one part past the next part, as if that part had only zero bytes.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Crc32C
+internal static class Crc32C
 {
     private static readonly Shift Long = new(1024);
     private static readonly Shift Short = new(128);

@@ -9,8 +9,7 @@ namespace Chronik.Protocol;
 /// that reading never allocates more than a small multiple of the frame.
 /// </summary>
 /// <remarks>Bytes and records are slices of the frame: to keep them, retain the frame's buffer.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct KafkaReader
+internal ref struct KafkaReader
 {
     /// <summary>The default limit for the elements of all arrays in a frame.</summary>
     public const int DefaultMaxElements = 1_000_000;
@@ -203,8 +202,7 @@ public ref struct KafkaReader
 }
 
 /// <summary>The position in a section of tagged fields (KIP-482).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public struct TagSection
+internal struct TagSection
 {
     public uint Tag { get; internal set; }
 

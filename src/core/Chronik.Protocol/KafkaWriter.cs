@@ -9,8 +9,7 @@ namespace Chronik.Protocol;
 /// <summary>A part of the written data: bytes or records.</summary>
 /// <param name="Bytes">Empty when the part is records. Valid until the writer is cleared or disposed.</param>
 /// <param name="Records">Owned by the writer. Null when the part is bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ResponseChunk(ReadOnlyMemory<byte> Bytes, Records? Records)
+internal readonly record struct ResponseChunk(ReadOnlyMemory<byte> Bytes, Records? Records)
 {
     public int Length => Records?.Length ?? Bytes.Length;
 }
@@ -20,8 +19,7 @@ public readonly record struct ResponseChunk(ReadOnlyMemory<byte> Bytes, Records?
 /// Can be reused after <see cref="Clear"/>.
 /// </summary>
 /// <remarks>The writer owns the records that were written to it: clearing or disposing the writer disposes them.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KafkaWriter : IDisposable
+internal sealed class KafkaWriter : IDisposable
 {
     private const int FirstBlock = 512;
     private const int LargestPooledBlock = 1 << 20; // The shared pool would keep several blocks of each size for each processor.

@@ -1,16 +1,14 @@
 namespace Chronik.Protocol;
 
 /// <summary>A message that can be written in all of its versions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMessage
+internal interface IMessage
 {
     /// <summary>Writes the body, without the fields that <paramref name="version"/> does not have.</summary>
     /// <exception cref="ProtocolException">A field is null that must not be in this version, or the version is unknown.</exception>
     void Write(KafkaWriter writer, short version);
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMessage<TSelf> : IMessage
+internal interface IMessage<TSelf> : IMessage
     where TSelf : IMessage<TSelf>
 {
     static abstract short MinVersion { get; }
@@ -25,36 +23,31 @@ public interface IMessage<TSelf> : IMessage
     static abstract TSelf Read(ref KafkaReader reader, short version);
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRequestMessage : IMessage
+internal interface IRequestMessage : IMessage
 {
     ApiKey ApiKey { get; }
 }
 
 /// <summary>A request, with the type of its response.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRequestMessage<TResponse> : IRequestMessage
+internal interface IRequestMessage<TResponse> : IRequestMessage
     where TResponse : IResponseMessage
 {
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IResponseMessage : IMessage
+internal interface IResponseMessage : IMessage
 {
     ApiKey ApiKey { get; }
 }
 
 /// <summary>A response that can tell the client to pause (KIP-219).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IThrottledResponse : IResponseMessage
+internal interface IThrottledResponse : IResponseMessage
 {
     /// <summary>How long the client should send nothing, in milliseconds. Not written in versions without this field.</summary>
     int ThrottleTimeMs { get; set; }
 }
 
 /// <summary>The key of a record in a coordinator's log. Stored as an int16 record type, followed by the body in version 0.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ICoordinatorKey<TSelf> : IMessage<TSelf>
+internal interface ICoordinatorKey<TSelf> : IMessage<TSelf>
     where TSelf : ICoordinatorKey<TSelf>
 {
     /// <summary>Identifies the kind of record.</summary>
@@ -62,8 +55,7 @@ public interface ICoordinatorKey<TSelf> : IMessage<TSelf>
 }
 
 /// <summary>The value of a record in a coordinator's log. Stored as an int16 version, followed by the body in that version.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ICoordinatorValue<TSelf> : IMessage<TSelf>
+internal interface ICoordinatorValue<TSelf> : IMessage<TSelf>
     where TSelf : ICoordinatorValue<TSelf>
 {
     static abstract short RecordType { get; }

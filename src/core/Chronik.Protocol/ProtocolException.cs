@@ -4,8 +4,7 @@ namespace Chronik.Protocol;
 
 /// <summary>Bytes that break the Kafka protocol, or a message that cannot be written. The text names the field or position.</summary>
 /// <remarks>While a request is read, this closes its connection and has no other effect.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ProtocolException(string message) : Exception(message)
+internal sealed class ProtocolException(string message) : Exception(message)
 {
     internal static ProtocolException UnknownApi(short key) => new($"API key {key} is not known");
 

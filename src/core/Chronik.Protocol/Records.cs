@@ -8,8 +8,7 @@ namespace Chronik.Protocol;
 /// The creator owns the memory or file behind an instance. Writing the instance to a <see cref="KafkaWriter"/> makes the writer its owner,
 /// which disposes it.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class Records : IDisposable
+internal abstract class Records : IDisposable
 {
     public static Records Empty { get; } = new MemoryRecords(ReadOnlyMemory<byte>.Empty);
 
@@ -32,8 +31,7 @@ public abstract class Records : IDisposable
 }
 
 /// <summary>Records in memory: a field of a decoded request, or batches made for a response. Does not keep the buffer alive.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryRecords(ReadOnlyMemory<byte> memory) : Records
+internal sealed class MemoryRecords(ReadOnlyMemory<byte> memory) : Records
 {
     /// <summary>Valid as long as the buffer that they were read from.</summary>
     public ReadOnlyMemory<byte> Memory { get; } = memory;

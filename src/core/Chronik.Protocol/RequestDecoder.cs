@@ -3,8 +3,7 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Protocol;
 
 /// <summary>Reads requests and responses whose API is known only at run time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RequestDecoder
+internal static class RequestDecoder
 {
     /// <summary>Reads a request's header. The reader is then at the start of the body.</summary>
     /// <remarks>

@@ -1,8 +1,7 @@
 namespace Chronik.Protocol;
 
 /// <summary>Writes the frames that a client sends: length, header, body.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RequestFrame
+internal static class RequestFrame
 {
     /// <summary>The writer becomes the owner of the request's records.</summary>
     /// <param name="writer">Must be empty.</param>

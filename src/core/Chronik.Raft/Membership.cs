@@ -8,8 +8,7 @@ namespace Chronik.Raft;
 /// The members of a group (Raft paper, section 6; thesis, chapter 4). In force from the moment when its entry is appended; if the entry is
 /// truncated, the previous membership is in force again. Immutable, compared by value.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Membership
+internal sealed record Membership
 {
     private const byte Version = 1;
     private const int ListCount = 3; // Voters, outgoing voters and learners.

@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Raft;
 
 /// <summary>How a leader sends entries to a peer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReplicationState : byte
+internal enum ReplicationState : byte
 {
     Probe = 0, // One message at a time, to find where the logs agree.
     Replicate = 1, // Several messages at once, within the window.
@@ -18,6 +17,5 @@ public enum ReplicationState : byte
 /// <param name="SilentTicks">
 /// Ticks since its last accepted reply, or since its progress was reset or the group woke; 0 while asleep.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PeerProgress(
+internal readonly record struct PeerProgress(
     LogIndex Match, KafkaOffset NextOffset, ReplicationState State, bool IsLost, bool IsRecovering, long SilentTicks);

@@ -21,8 +21,7 @@ namespace Chronik.Raft;
 /// The core does not count references to payloads. The shell keeps each payload until it has applied the entry and called
 /// <see cref="Applied"/>, or until a truncation removes the entry. It also releases the payloads of refused proposals.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RaftCore
+internal sealed class RaftCore
 {
     private readonly RaftState _state;
     private readonly Members _members;

@@ -4,8 +4,7 @@ namespace Chronik.Raft;
 
 /// <summary>A linearizable read may proceed once everything up to <paramref name="Index"/> is applied here.</summary>
 /// <param name="Id">The number from <see cref="RaftInput.ReadIndex"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReadGrant(ulong Id, LogIndex Index);
+internal readonly record struct ReadGrant(ulong Id, LogIndex Index);
 
 /// <summary>
 /// The tasks that a step leaves for the shell, the code around the core that does the I/O. The shell owns and reuses this object, and calls
@@ -15,8 +14,7 @@ public readonly record struct ReadGrant(ulong Id, LogIndex Index);
 /// The hard state, truncation and entries of a step form one disk write, in that order. <see cref="Messages"/> need not wait for it;
 /// <see cref="AfterWrite"/> must. Disk writes become durable in the order of their numbers.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RaftEffects
+internal sealed class RaftEffects
 {
     private const int KeptEntries = 4096;
 

@@ -5,12 +5,10 @@ namespace Chronik.Raft;
 /// <summary>An entry for the leader to append. The core assigns its index and term.</summary>
 /// <param name="NextOffset">The partition's log end offset after the entry. A batch increases it, other entries do not.</param>
 /// <param name="Payload">The shell holds the reference until the entry is applied or truncated.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ProposedEntry(EntryKind Kind, KafkaOffset NextOffset, BufferSlice Payload);
+internal readonly record struct ProposedEntry(EntryKind Kind, KafkaOffset NextOffset, BufferSlice Payload);
 
 /// <summary>An event for the Raft core. It comes from the shell: the code around the core that does the I/O.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct RaftInput
+internal readonly struct RaftInput
 {
     private RaftInput(InputKind kind) => Kind = kind;
 

@@ -2,8 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Raft;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MessageKind : byte
+internal enum MessageKind : byte
 {
     PreVote = 1, // Asks whether the receiver would vote for the sender. Changes nothing there (thesis, 9.6).
     PreVoteReply = 2,
@@ -19,8 +18,7 @@ public enum MessageKind : byte
 }
 
 [Flags]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MessageFlags : byte
+internal enum MessageFlags : byte
 {
     None = 0,
     Rejected = 1,
@@ -34,8 +32,7 @@ public enum MessageFlags : byte
 /// A message from one member of a group to another. The kind decides which fields have a meaning; the others are zero. Messages may be
 /// lost, delayed, duplicated and reordered.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RaftMessage
+internal readonly record struct RaftMessage
 {
     public required MessageKind Kind { get; init; }
 

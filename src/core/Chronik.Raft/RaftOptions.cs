@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Raft;
 
 /// <summary>The settings of one member of a group.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RaftOptions
+internal sealed record RaftOptions
 {
     /// <summary>A member may be silent for this multiple of its timeout while its node is reachable: it may only be busy.</summary>
     internal const int BusyFactor = 5;
@@ -46,8 +45,7 @@ public sealed record RaftOptions
 }
 
 /// <summary>The state that a member finds on its disk when it starts. All of it is durable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RaftRestart
+internal sealed class RaftRestart
 {
     public HardState HardState { get; init; } = new(Term.Zero, NodeId.None);
 

@@ -1,8 +1,7 @@
 namespace Chronik.Raft;
 
 /// <summary>The roles of a member (Raft paper, section 5.1).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RaftRole : byte
+internal enum RaftRole : byte
 {
     Follower = 0, // Follows a leader, or waits for one.
     Candidate = 1, // Has started an election.

@@ -115,5 +115,4 @@ internal sealed class ReplicaStatistics
 }
 
 /// <summary>The records that the leader has, and that the follower has not confirmed to have on disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FollowerLag(NodeId Node, long Records);
+internal readonly record struct FollowerLag(NodeId Node, long Records);

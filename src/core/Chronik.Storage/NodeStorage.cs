@@ -10,8 +10,7 @@ namespace Chronik.Storage;
 /// checkpoints. Large flows get further threads, which sync their segments (<see cref="DirectWrites"/>). docs/internals/formats.md shows
 /// the files.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeStorage : IDisposable
+internal sealed class NodeStorage : IDisposable
 {
     private readonly StorageContext _context;
     private readonly StorageOptions _options;

@@ -91,8 +91,7 @@ public sealed record StorageOptions
 }
 
 /// <summary>Settings of a partition's log. They may change while the log is open.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogOptions
+internal sealed record LogOptions
 {
     /// <summary>Kafka's defaults, but with segments of 128 MiB.</summary>
     public static readonly LogOptions Default = new();

@@ -4,8 +4,7 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>An error of the storage. Its message is one line that names the file or setting and its value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StorageException : IOException
+internal sealed class StorageException : IOException
 {
     public StorageException(string message, Exception? inner = null)
         : base(message, inner)
@@ -38,8 +37,7 @@ public sealed class StorageException : IOException
 /// A random id. A new directory after a disk was wiped has another one, which tells the cluster about the loss.
 /// </param>
 /// <param name="MetadataVoters">The first voters of __cluster_metadata; empty until the cluster is created.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeIdentity(string ClusterId, NodeId NodeId, Guid DirectoryId, IReadOnlyList<MetadataVoter> MetadataVoters)
+internal sealed record NodeIdentity(string ClusterId, NodeId NodeId, Guid DirectoryId, IReadOnlyList<MetadataVoter> MetadataVoters)
 {
     /// <summary>
     /// The cluster's level as this node last knew it. The node writes its files in this level, and older programs cannot open the
@@ -71,15 +69,13 @@ public sealed record NodeIdentity(string ClusterId, NodeId NodeId, Guid Director
 }
 
 /// <summary>One of the first voters of __cluster_metadata, with its data directory.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MetadataVoter(NodeId Id, Guid Directory);
+internal readonly record struct MetadataVoter(NodeId Id, Guid Directory);
 
 /// <summary>A node's promise to help create a cluster. It then joins no cluster that was proposed earlier.</summary>
 /// <param name="Round">Orders the proposals. If two have the same round, the lower cluster id comes first.</param>
 /// <param name="Proposer">The data directory of the node that proposed the cluster.</param>
 /// <param name="Voters">The nodes that create the cluster.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FoundingPromise(long Round, string ClusterId, Guid Proposer, IReadOnlyList<MetadataVoter> Voters)
+internal sealed record FoundingPromise(long Round, string ClusterId, Guid Proposer, IReadOnlyList<MetadataVoter> Voters)
 {
     public bool IsBefore(FoundingPromise other) =>
         Round != other.Round ? Round < other.Round : string.CompareOrdinal(ClusterId, other.ClusterId) < 0;
@@ -93,8 +89,7 @@ public sealed record FoundingPromise(long Round, string ClusterId, Guid Proposer
 }
 
 /// <summary>How many bytes of the WAL the recovery has read, and how many there are.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RecoveryProgress(long BytesRead, long BytesTotal);
+internal readonly record struct RecoveryProgress(long BytesRead, long BytesTotal);
 
 /// <summary>
 /// A partition's state up to an index of its Raft log. The WAL can delete the entries up to there. The file is replaced atomically.
@@ -102,8 +97,7 @@ public readonly record struct RecoveryProgress(long BytesRead, long BytesTotal);
 /// <param name="Index">The last entry that the checkpoint covers.</param>
 /// <param name="NextOffset">The log end offset after that entry.</param>
 /// <param name="State">More state of the replica. The storage does not read it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Checkpoint(
+internal sealed record Checkpoint(
     LogIndex Index, Term Term, KafkaOffset NextOffset, KafkaOffset LogStartOffset, HardState HardState, ReadOnlyMemory<byte> State)
 {
     /// <summary>
@@ -116,19 +110,16 @@ public sealed record Checkpoint(
 /// <summary>A partition as the checkpoint and the WAL describe it after a start.</summary>
 /// <param name="HardState">Term 0 and no vote if none was ever written.</param>
 /// <param name="Entries">All entries after the checkpoint, without payloads. <see cref="Wal.Read"/> returns the payloads.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecoveredGroup(HardState HardState, Checkpoint? Checkpoint, IReadOnlyList<LogEntry> Entries);
+internal sealed record RecoveredGroup(HardState HardState, Checkpoint? Checkpoint, IReadOnlyList<LogEntry> Entries);
 
 /// <summary>A record that was found by its timestamp, with the leader epoch of its batch.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TimestampedOffset(KafkaOffset Offset, long TimestampMs, LeaderEpoch Epoch);
+internal readonly record struct TimestampedOffset(KafkaOffset Offset, long TimestampMs, LeaderEpoch Epoch);
 
 /// <summary>
 /// A write to the WAL: hard state, truncation and entries of one partition, in this order. Recovery applies all of it or nothing. The
 /// caller must not change the object before it completes, and may then reuse it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WalWrite
+internal sealed class WalWrite
 {
     public PartitionId Group { get; set; }
 
@@ -181,8 +172,7 @@ public sealed class WalWrite
     }
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IWalCompletion
+internal interface IWalCompletion
 {
     /// <summary>Called once per <see cref="Wal.Append"/>, in order for each partition, on the WAL's thread. Must not block.</summary>
     /// <param name="failure">

@@ -22,8 +22,7 @@ namespace Chronik.Transactions;
 /// Timeouts and new producers also raise the epoch when they abort a transaction. This fences the old producer in every partition. The
 /// offset of a decision numbers its markers, and a partition accepts only higher numbers. So a late marker never ends the next transaction.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TransactionCoordinator : Coordinator
+internal sealed class TransactionCoordinator : Coordinator
 {
     private const long KeepMs = 60_000; // While the clock may be ahead, an id that seems expired is checked again after this time.
 

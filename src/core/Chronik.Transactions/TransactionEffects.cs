@@ -10,8 +10,7 @@ namespace Chronik.Transactions;
 /// <param name="Decision">The offset of the decision. A partition accepts only a higher one than before.</param>
 /// <param name="IsRaised">True if the marker's epoch is higher than that of the transaction.</param>
 /// <param name="Partitions">At least one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransactionMarker(
+internal sealed record TransactionMarker(
     string TransactionalId, long Decision, long ProducerId, short ProducerEpoch, bool IsCommit, bool IsRaised,
     IReadOnlyList<TopicPartition> Partitions)
 {
@@ -19,8 +18,7 @@ public sealed record TransactionMarker(
     public long DecidedAtMs { get; init; } = -1;
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TransactionEffects : CoordinatorEffects
+internal sealed class TransactionEffects : CoordinatorEffects
 {
     public List<TransactionMarker> Markers { get; } = [];
 

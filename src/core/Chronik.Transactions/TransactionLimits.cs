@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Transactions;
 
 /// <summary>The limits of a coordinator. They never change while it runs.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransactionLimits
+internal sealed record TransactionLimits
 {
     internal const string MemoryKey = "chronik.limits.transaction-memory";
 

@@ -7,8 +7,7 @@ namespace Chronik.Transactions;
 /// replica of a partition may lack the marker.
 /// </summary>
 /// <remarks>First add the open transactions, then read the records of the log in order, then ask for the outcomes.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TransactionOutcomes
+internal sealed class TransactionOutcomes
 {
     private readonly Dictionary<long, List<OpenTransaction>> _byProducer = [];
 

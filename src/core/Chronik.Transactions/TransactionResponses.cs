@@ -7,8 +7,7 @@ namespace Chronik.Transactions;
 /// <summary>
 /// Responses that refuse a whole request. Public, because the gateway needs the same responses when it cannot reach a coordinator.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TransactionResponses
+internal static class TransactionResponses
 {
     /// <summary>Returns a response with the error in all its error fields.</summary>
     /// <exception cref="ArgumentException">The request belongs to another API.</exception>

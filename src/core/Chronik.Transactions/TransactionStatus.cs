@@ -1,8 +1,7 @@
 namespace Chronik.Transactions;
 
 /// <summary>The state of a transactional id, with Kafka's numbers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TransactionStatus : sbyte
+internal enum TransactionStatus : sbyte
 {
     /// <summary>The id has a producer, which has not started a transaction yet.</summary>
     Empty = 0,

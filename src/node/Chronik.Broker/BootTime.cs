@@ -6,8 +6,7 @@ namespace Chronik.Broker;
 /// The system's clock, with timestamps that include the time for which the machine sleeps. On Linux and macOS, .NET's timestamps stop
 /// during sleep. After it, a leader would take its lease for valid, although other nodes have elected a new leader.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class BootTime : TimeProvider
+internal sealed partial class BootTime : TimeProvider
 {
     /// <summary>Where .NET's own clock includes sleep, that one.</summary>
     public static readonly TimeProvider Instance = OperatingSystem.IsLinux() || OperatingSystem.IsMacOS() ? new BootTime() : System;

@@ -33,8 +33,7 @@ namespace Chronik.Broker;
 /// Stops with the actor system's CoordinatedShutdown: in phase before-service-unbind the node transfers its leaderships, in phase
 /// service-stop its actors and its background work end.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ChronikNode : IBrokerNode
+internal sealed class ChronikNode : IBrokerNode
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WorkersTimeout = TimeSpan.FromSeconds(5);

@@ -9,8 +9,7 @@ using Chronik.Security;
 
 namespace Chronik.Broker;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChronikNodeOptions
+internal sealed record ChronikNodeOptions
 {
     /// <summary>The addresses for clients.</summary>
     public required ImmutableArray<BrokerEndpoint> Endpoints { get; init; }
@@ -61,8 +60,7 @@ public sealed record ChronikNodeOptions
     internal long MetadataLogRecords { get; init; } = 10_000;
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterOptions
+internal sealed record ClusterOptions
 {
     /// <summary>Number of nodes that must be present to create a cluster.</summary>
     public int BootstrapExpect { get; init; } = 1;

@@ -15,8 +15,7 @@ using Chronik.Replication;
 namespace Chronik.Broker;
 
 /// <summary>A running node, as the gateway uses it. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IBrokerNode
+internal interface IBrokerNode
 {
     NodeId Id { get; }
 

@@ -9,8 +9,7 @@ namespace Chronik.Gateway;
 /// Parent of all connection actors, <c>/user/chronik/connections</c>. Creates one for each connection. Closes connections that are idle for
 /// too long, those that hold memory that other connections need, and those that wait for a stalled node.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConnectionsActor : UntypedActor, IWithTimers
+internal sealed class ConnectionsActor : UntypedActor, IWithTimers
 {
     private const double LongestSweepSeconds = 15;
 

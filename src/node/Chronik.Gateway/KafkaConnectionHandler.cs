@@ -12,8 +12,7 @@ namespace Chronik.Gateway;
 /// <param name="connections">The actor of <see cref="ConnectionsActor.Props"/>.</param>
 /// <param name="files">How many connections the process has file descriptors for now; null for no such limit.</param>
 /// <param name="openFiles">The process's limit of open files, for messages.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KafkaConnectionHandler(
+internal sealed class KafkaConnectionHandler(
     GatewayServices services, IActorRef connections, Func<int>? files = null, int openFiles = int.MaxValue) : ConnectionHandler
 {
     private readonly ConnectionLimits _limits = new(services, files, openFiles);

@@ -5,8 +5,7 @@ namespace Chronik.ObjectStore;
 /// until its timeout, so it belongs on a thread that may wait. A call with a cancelled token only throws an
 /// <see cref="OperationCanceledException"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IObjectStore : IDisposable
+internal interface IObjectStore : IDisposable
 {
     /// <summary>Where the store is; for messages.</summary>
     string Name { get; }
@@ -58,16 +57,14 @@ public interface IObjectStore : IDisposable
 
 /// <summary>An object in a list.</summary>
 /// <param name="Written">When it was written, by the store's clock.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StoredObject(string Key, DateTimeOffset Written)
+internal readonly record struct StoredObject(string Key, DateTimeOffset Written)
 {
     /// <summary>True if the object is in an archive tier, so that it cannot be read.</summary>
     internal bool IsArchived { get; init; }
 }
 
 /// <summary>The store failed. The message says how to fix it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ObjectStoreException(string message, Exception? inner = null) : Exception(message, inner)
+internal sealed class ObjectStoreException(string message, Exception? inner = null) : Exception(message, inner)
 {
     internal const string InArchive =
         "it is in an archive tier. Rehydrate it, and exclude the store from lifecycle rules that archive";

@@ -5,8 +5,7 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.ObjectStore;
 
 /// <summary>The batches of a stored range, and the aborted transactions that read_committed consumers skip. Immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RangeContent
+internal sealed class RangeContent
 {
     private const int IndexIntervalBytes = 64 << 10;
 

@@ -8,8 +8,7 @@ namespace Chronik.ObjectStore;
 /// <summary>An aborted transaction of a range. Consumers with read_committed skip its records.</summary>
 /// <param name="First">Where the transaction begins.</param>
 /// <param name="Last">Where its marker is.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StoredAbort(long ProducerId, KafkaOffset First, KafkaOffset Last);
+internal readonly record struct StoredAbort(long ProducerId, KafkaOffset First, KafkaOffset Last);
 
 /// <summary>The object that holds a range: record batches, then a footer that describes them. The footer is little endian.</summary>
 /// <remarks>
@@ -21,8 +20,7 @@ public readonly record struct StoredAbort(long ProducerId, KafkaOffset First, Ka
 ///   CRC-32C of everything before it, uint32
 /// </code>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RangeObject
+internal static class RangeObject
 {
     private const int Version = 1;
     private const int FixedBytes = (4 * sizeof(int)) + 16 + (3 * sizeof(long)); // From the version to the number of aborts.

@@ -8,8 +8,7 @@ namespace Chronik.ObjectStore;
 /// compacted log again. A <c>RangeList</c> names the ranges of a complete rewrite. A "joined" range counts as ordinary, and is preferred
 /// to its parts.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RemoteRanges
+internal static class RemoteRanges
 {
     /// <summary>Returns the ranges of the log, in order and without overlaps. A gap means that an object is missing.</summary>
     /// <remarks>

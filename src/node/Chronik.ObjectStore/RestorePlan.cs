@@ -7,8 +7,7 @@ namespace Chronik.ObjectStore;
 /// The topics that a new cluster restores. The plan is made once, from one look at the store, and kept there under the new owner's name. So
 /// an interrupted restore continues with the same plan.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RestorePlan
+internal sealed record RestorePlan
 {
     private Dictionary<Guid, RestoredTopic>? _byId;
     private Dictionary<string, RestoredTopic>? _byName;
@@ -123,8 +122,7 @@ public sealed record RestorePlan
     }
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RestoredTopic
+internal sealed record RestoredTopic
 {
     public required StoredTopic Topic { get; init; }
 

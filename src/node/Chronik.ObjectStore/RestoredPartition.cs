@@ -13,8 +13,7 @@ namespace Chronik.ObjectStore;
 /// LocalStart &lt;= StableEnd &lt;= End &lt;= Resume; the first two may be null. Begin is derived from From or LogStart, End from Cut, and
 /// Resume from Skipped. The plan is stored as JSON, so the names of its properties must not change.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RestoredPartition
+internal sealed record RestoredPartition
 {
     public static readonly RestoredPartition Empty = new() { Ranges = [] };
 

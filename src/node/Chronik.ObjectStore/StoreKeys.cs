@@ -8,8 +8,7 @@ namespace Chronik.ObjectStore;
 /// The names of objects. Numbers have leading zeros, so that lists are in their order. A name tells a restore all that it must know before
 /// it reads the object.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StoreKeys
+internal static class StoreKeys
 {
     internal const string Clusters = "cluster/";
     internal const string Topics = "topics/";

@@ -6,8 +6,7 @@ namespace Chronik.ObjectStore;
 /// Opens the store that a setting names: s3://bucket/prefix at Amazon, http://host:port/bucket/prefix at a compatible server,
 /// azure://account/container/prefix?credentials=kind, or a folder.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StoreLocation
+internal static class StoreLocation
 {
     private const string S3Scheme = "s3";
 

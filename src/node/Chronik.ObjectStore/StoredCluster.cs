@@ -7,8 +7,7 @@ using Chronik.Model;
 namespace Chronik.ObjectStore;
 
 /// <summary>A cluster's description of itself, as JSON, so that another cluster can take its place.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredCluster
+internal sealed record StoredCluster
 {
     public int Format { get; init; } = StoredJson.Format;
 
@@ -44,8 +43,7 @@ internal sealed record StoredSettings
     public required SortedDictionary<string, string> TopicDefaults { get; init; }
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredTopic
+internal sealed record StoredTopic
 {
     public required string Name { get; init; }
 
@@ -67,8 +65,7 @@ public sealed record StoredTopic
 }
 
 /// <summary>A cluster that has claimed the store, as JSON. The one with the highest number owns the store.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredOwner
+internal sealed record StoredOwner
 {
     public int Format { get; init; } = StoredJson.Format;
 
@@ -117,8 +114,7 @@ public sealed record StoredOwner
         store.TryCreate(StoreKeys.Owner(number), StoredJson.ToBytes(this), cancellation);
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StoredJson
+internal static class StoredJson
 {
     internal const int Format = 1;
 

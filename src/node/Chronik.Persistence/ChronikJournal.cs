@@ -21,8 +21,7 @@ namespace Chronik.Persistence;
 /// The journal is meant for small state: a checkpoint rewrites all events that a persistence id still has. An actor that writes much saves
 /// snapshots, and deletes the events that they cover. An event without a serializer in <c>akka.actor.serializers</c> is rejected.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ChronikJournal : AsyncWriteJournal
+internal sealed class ChronikJournal : AsyncWriteJournal
 {
     private readonly EventLogs _logs = ChronikPersistence.Of(Context.System).Events;
     private readonly PayloadCodec _codec = new(Context.System);

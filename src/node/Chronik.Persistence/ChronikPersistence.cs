@@ -9,8 +9,7 @@ namespace Chronik.Persistence;
 /// Gives the journal and the snapshot store of an actor system access to a node's storage, and keeps their data when their actors restart.
 /// Call <see cref="Install"/> before the first persistent actor starts.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ChronikPersistence : IExtension
+internal sealed class ChronikPersistence : IExtension
 {
     private ChronikPersistence(NodeStorage storage, BufferPool pool)
     {

@@ -11,8 +11,7 @@ namespace Chronik.Persistence;
 /// A confirmed snapshot survives a crash. A crash during a save leaves the earlier snapshots as they were. All snapshots of a persistence
 /// id are written together, so an actor should delete those that it no longer needs.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ChronikSnapshotStore : SnapshotStore
+internal sealed class ChronikSnapshotStore : SnapshotStore
 {
     private readonly Snapshots _snapshots = ChronikPersistence.Of(Context.System).Snapshots;
     private readonly PayloadCodec _codec = new(Context.System);

@@ -8,8 +8,7 @@ namespace Chronik.Persistence;
 /// The storage group of a persistence id: a topic id that is derived from the persistence id, and a partition number that no partition has.
 /// Both are part of the storage format and must never change.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PersistenceGroup
+internal static class PersistenceGroup
 {
     /// <summary>The partition number of all event logs.</summary>
     public const int EventsPartition = -1;

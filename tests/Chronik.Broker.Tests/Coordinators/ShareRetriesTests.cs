@@ -15,7 +15,7 @@ public sealed class ShareRetriesTests
     [InlineData(ShareOrderKind.Delete, 2, KafkaError.None)]
     [InlineData(ShareOrderKind.Begin, 2, KafkaError.NotLeaderOrFollower)]
     [InlineData(ShareOrderKind.Describe, int.MaxValue, KafkaError.LeaderNotAvailable)]
-    public async Task An_administrator_waits_for_an_election_but_not_for_ever(ShareOrderKind kind, int failures, KafkaError expected)
+    internal async Task An_administrator_waits_for_an_election_but_not_for_ever(ShareOrderKind kind, int failures, KafkaError expected)
     {
         FakeTimeProvider time = new();
         int[] asked = new int[3];

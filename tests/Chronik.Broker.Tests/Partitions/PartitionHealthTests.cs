@@ -28,7 +28,7 @@ public sealed class PartitionHealthTests
     [InlineData(PartitionProblem.None, null, 1, 2, 3)]
     [InlineData(PartitionProblem.UnderReplicated, "node 2 is behind", 1, 3)]
     [InlineData(PartitionProblem.UnderMinIsr, "acks=all is refused: 1 in sync, 2 needed; node 2 is behind, node 3 is down", 1)]
-    public void Replicas_out_of_sync_are_named(PartitionProblem problem, string? why, params int[] isr)
+    internal void Replicas_out_of_sync_are_named(PartitionProblem problem, string? why, params int[] isr)
     {
         PartitionHealth health = Look(Resting, 1, isr);
         Assert.Equal((problem, why), (health.Problem, health.Why));

@@ -22,7 +22,7 @@ public sealed class QuotaTests
     [InlineData(ApiKey.Fetch, 4)]
     [Trait("Tier", "2")]
     [Trait("Systems", "All")]
-    public async Task Connections_of_one_user_share_its_bytes_per_second(ApiKey api, int connections)
+    internal async Task Connections_of_one_user_share_its_bytes_per_second(ApiKey api, int connections)
     {
         const int SecondsBefore = 20; // At the start, clients may use what they have saved.
         const int Seconds = 60;

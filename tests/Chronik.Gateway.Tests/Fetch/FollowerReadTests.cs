@@ -245,7 +245,7 @@ public sealed class FollowerReadTests
     [Theory]
     [InlineData(FollowerReadPolicy.Safe, KafkaError.NotLeaderOrFollower)]
     [InlineData(FollowerReadPolicy.Unsafe, KafkaError.None)]
-    public async Task An_unfit_follower_without_a_leader_still_serves_unsafe_reads(FollowerReadPolicy policy, KafkaError expected)
+    internal async Task An_unfit_follower_without_a_leader_still_serves_unsafe_reads(FollowerReadPolicy policy, KafkaError expected)
     {
         await using GatewayHost host = await StartAsync(new GatewaySettings { FollowerReads = policy });
         using KafkaClient client = await host.ConnectAsync();

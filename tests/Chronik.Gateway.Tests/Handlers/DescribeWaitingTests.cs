@@ -29,7 +29,7 @@ public sealed class DescribeWaitingTests
     [InlineData("t", 0, KafkaError.NotLeaderOrFollower)]
     [InlineData("t", 1, KafkaError.UnknownTopicOrPartition)]
     [InlineData("other", 0, KafkaError.UnknownTopicOrPartition)]
-    public async Task A_partition_that_is_not_led_here_is_refused(string topic, int partition, KafkaError error)
+    internal async Task A_partition_that_is_not_led_here_is_refused(string topic, int partition, KafkaError error)
     {
         await using GatewayHost host = await GatewayHost.StartAsync();
         host.Node.CreateTopic("t");

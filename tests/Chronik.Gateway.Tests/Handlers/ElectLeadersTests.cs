@@ -63,7 +63,7 @@ public sealed class ElectLeadersTests
     [InlineData(1, "led", 7, KafkaError.UnknownTopicOrPartition, "led-7")]
     [InlineData(1, "nope", 0, KafkaError.UnknownTopicOrPartition, "nope-0")]
     [InlineData(5, "led", 0, KafkaError.InvalidRequest, "type 5")]
-    public async Task An_unclean_election_is_refused_with_the_reason(
+    internal async Task An_unclean_election_is_refused_with_the_reason(
         sbyte type, string topic, int partition, KafkaError error, string message)
     {
         await using GatewayHost host = await HostWithLedAndDeadAsync();

@@ -53,7 +53,7 @@ public sealed class KafkaAnswerTests
     [InlineData(true, false, KafkaError.PolicyViolation)]
     [InlineData(true, true, KafkaError.None)]
     [InlineData(false, true, KafkaError.None)]
-    public async Task Records_are_not_deleted_where_the_topic_is_only_compacted(bool isCompacted, bool isDeleted, KafkaError expected)
+    internal async Task Records_are_not_deleted_where_the_topic_is_only_compacted(bool isCompacted, bool isDeleted, KafkaError expected)
     {
         await using GatewayHost host = await GatewayHost.StartAsync();
         host.Node.CreateTopic("t");

@@ -11,7 +11,7 @@ public sealed class StaleNodeTests
     [Theory]
     [InlineData("leaderless", KafkaError.None)]
     [InlineData("unknown", KafkaError.LeaderNotAvailable)]
-    public async Task A_stale_answer_about_leaders_ends_its_connection(string topic, KafkaError expected)
+    internal async Task A_stale_answer_about_leaders_ends_its_connection(string topic, KafkaError expected)
     {
         await using GatewayHost host = await StartStaleAsync();
         using KafkaClient client = await host.ConnectAsync();

@@ -15,7 +15,7 @@ public sealed class ShareBytesTests
     [Theory]
     [InlineData(CompressionType.None)]
     [InlineData(CompressionType.Zstd)]
-    public async Task A_member_gets_only_its_records_until_the_batches_are_used_up(CompressionType codec)
+    internal async Task A_member_gets_only_its_records_until_the_batches_are_used_up(CompressionType codec)
     {
         await using ShareRig rig = await ShareRig.StartAsync();
         for (int i = 0; i < 2; i++) await rig.ProduceAsync(Batch(codec));

@@ -188,7 +188,8 @@ public sealed class ShareSessionTests
     [Theory]
     [InlineData(4, KafkaError.InvalidRecordState, "share.renew.acknowledge.enable = false")]
     [InlineData(9, KafkaError.InvalidRequest, "not known")]
-    public async Task A_refused_acknowledgement_harms_neither_other_partitions_nor_the_session(sbyte type, KafkaError error, string reason)
+    internal async Task A_refused_acknowledgement_harms_neither_other_partitions_nor_the_session(
+        sbyte type, KafkaError error, string reason)
     {
         await using GatewayHost host = await GatewayHost.StartAsync();
         Guid topic = host.Node.CreateTopic("t", partitions: 2).Id.Value;

@@ -64,7 +64,7 @@ public sealed class TokenTests
     [Theory]
     [InlineData(true, "127.0.0.1:0", KafkaError.DelegationTokenRequestNotAllowed)]
     [InlineData(false, "SASL_PLAINTEXT://127.0.0.1:0", KafkaError.DelegationTokenAuthDisabled)]
-    public async Task Tokens_need_a_login_and_a_secret(bool hasSecret, string listener, KafkaError expected)
+    internal async Task Tokens_need_a_login_and_a_secret(bool hasSecret, string listener, KafkaError expected)
     {
         (string, string) address = ("chronik.kafka.listeners", listener);
         await using LoginHost broker = await (hasSecret ? LoginHost.StartAsync(address, Secret) : LoginHost.StartAsync(address));

@@ -13,7 +13,7 @@ public sealed class CompactedQueueTests
     [Theory]
     [InlineData(CompressionType.None)]
     [InlineData(CompressionType.Zstd)]
-    public async Task A_removed_record_is_not_delivered_from_a_cached_batch(CompressionType codec)
+    internal async Task A_removed_record_is_not_delivered_from_a_cached_batch(CompressionType codec)
     {
         await using TestCluster rig = new()
         {

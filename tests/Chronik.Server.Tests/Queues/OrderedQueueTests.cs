@@ -32,7 +32,7 @@ public sealed class OrderedQueueTests : IAsyncLifetime
     [Theory]
     [InlineData(CompressionType.None)]
     [InlineData(CompressionType.Zstd)]
-    public async Task A_record_waits_for_its_key_and_the_others_go_on(CompressionType codec)
+    internal async Task A_record_waits_for_its_key_and_the_others_go_on(CompressionType codec)
     {
         await ProduceAsync(codec, "a1", "a2", "-1", "b1", "-2", "a3", "c1");
         await using TestWorker worker = await JoinAsync(_server, maxJobs: 10);

@@ -64,7 +64,7 @@ public sealed class ShareTests
     [Theory]
     [InlineData(null, KafkaError.None)]
     [InlineData(nameof(ReplicaFault.TransferWithoutLocks), KafkaError.InvalidRecordState)]
-    public void A_lock_from_the_last_moment_before_a_transfer_holds_at_the_next_leader(string? plant, KafkaError expected)
+    internal void A_lock_from_the_last_moment_before_a_transfer_holds_at_the_next_leader(string? plant, KafkaError expected)
     {
         using Scenario scenario = new(Parameters.Calm(1), plant is null ? null : Plant.Find(plant));
         scenario.Until(() => scenario.Nodes.All(node => node.Metadata.Level == FeatureLevel.Newest), "level");

@@ -131,7 +131,7 @@ public class ExpressionTests
     [Theory]
     [InlineData("ord.*", KafkaError.None)]
     [InlineData("(", KafkaError.InvalidRegularExpression)]
-    public void An_expression_is_checked_once_while_the_coordinator_serves_others(string expression, KafkaError expected)
+    internal void An_expression_is_checked_once_while_the_coordinator_serves_others(string expression, KafkaError expected)
     {
         GroupRig rig = new() { HoldChecks = true };
         int[] joins = [Join(rig, "one", expression), Join(rig, "two", expression)];

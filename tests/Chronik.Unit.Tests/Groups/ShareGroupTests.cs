@@ -193,7 +193,7 @@ public class ShareGroupTests
     [InlineData(ApiKey.DeleteGroups)]
     [InlineData(ApiKey.DeleteShareGroupOffsets)]
     [InlineData(ApiKey.AlterShareGroupOffsets)]
-    public void A_member_joins_only_after_the_leaders_have_carried_out_an_admin_request(ApiKey api)
+    internal void A_member_joins_only_after_the_leaders_have_carried_out_an_admin_request(ApiKey api)
     {
         Join("one");
         Beat("one", -1, out _);

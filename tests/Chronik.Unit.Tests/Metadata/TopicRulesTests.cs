@@ -50,7 +50,7 @@ public sealed class TopicRulesTests
     [InlineData("t", "key.index=on", KafkaError.None)]
     [InlineData("t", "key.index=versions", KafkaError.InvalidPartitions)]
     [InlineData("_schemas", "cleanup.policy=compact", KafkaError.PolicyViolation)]
-    public void Some_topics_keep_their_partitions(string topic, string settings, KafkaError error)
+    internal void Some_topics_keep_their_partitions(string topic, string settings, KafkaError error)
     {
         Granted(Create(topic, settings));
         Assert.Equal(error, _world.Extend(topic, 2).Error);

@@ -25,7 +25,7 @@ public class CatalogTests
     [InlineData(ApiKey.SaslHandshake, 0, 0, 1, ApiInfo.NeverFlexible)]
     [InlineData(ApiKey.InitProducerId, 0, 0, 5, 2)]
     [InlineData(ApiKey.ShareFetch, 1, 1, 2, 0)]
-    public void Versions_are_those_of_the_protocol(ApiKey key, short min, short served, short max, short flexible)
+    internal void Versions_are_those_of_the_protocol(ApiKey key, short min, short served, short max, short flexible)
     {
         ApiInfo api = ApiCatalog.Get(key);
         Assert.Equal((min, served, max, flexible), (api.MinVersion, api.MinServedVersion, api.MaxVersion, api.FirstFlexibleVersion));
@@ -38,7 +38,7 @@ public class CatalogTests
     [InlineData(ApiKey.ApiVersions, 3, 2, 0)]
     [InlineData(ApiKey.ApiVersions, 99, 2, 0)]
     [InlineData(ApiKey.OffsetDelete, 0, 1, 0)]
-    public void Header_versions_follow_from_the_version(ApiKey key, short version, short request, short response)
+    internal void Header_versions_follow_from_the_version(ApiKey key, short version, short request, short response)
     {
         Assert.Equal(request, ApiCatalog.Get(key).RequestHeaderVersion(version));
         Assert.Equal(response, ApiCatalog.Get(key).ResponseHeaderVersion(version));

@@ -6,14 +6,13 @@ namespace Chronik.Protocol.Tests;
 
 public class CodecTests
 {
-    public static TheoryData<CompressionType> All => [.. Enum.GetValues<CompressionType>()];
+    public static IEnumerable<object[]> All => new TheoryData<CompressionType>(Enum.GetValues<CompressionType>());
 
-    public static TheoryData<CompressionType> Compressing =>
-        [.. Enum.GetValues<CompressionType>().Where(type => type != CompressionType.None)];
+    public static IEnumerable<object[]> Compressing => All.Where(row => row is not [CompressionType.None]);
 
     [Theory]
     [MemberData(nameof(All))]
-    public void Compressed_data_can_be_decompressed(CompressionType type)
+    internal void Compressed_data_can_be_decompressed(CompressionType type)
     {
         foreach (int length in new[] { 0, 1, 100, 32 * 1024, 64 * 1024 + 1, 1_000_000 })
         {
@@ -30,7 +29,7 @@ public class CodecTests
 
     [Theory]
     [MemberData(nameof(Compressing))]
-    public void Data_above_the_limit_is_refused(CompressionType type)
+    internal void Data_above_the_limit_is_refused(CompressionType type)
     {
         byte[] compressed = Compress(type, new byte[100_000]);
         Assert.Throws<InvalidDataException>(() => Codecs.Decompress(type, compressed, 99_999, out _));
@@ -39,7 +38,7 @@ public class CodecTests
 
     [Theory]
     [MemberData(nameof(Compressing))]
-    public void Truncated_data_is_refused_or_shorter(CompressionType type)
+    internal void Truncated_data_is_refused_or_shorter(CompressionType type)
     {
         byte[] data = Data(10_000, 64);
         byte[] compressed = Compress(type, data);
@@ -60,7 +59,7 @@ public class CodecTests
 
     [Theory]
     [MemberData(nameof(Compressing))]
-    public void Random_data_causes_only_the_expected_error(CompressionType type)
+    internal void Random_data_causes_only_the_expected_error(CompressionType type)
     {
         byte[] data = Data(5_000, 64);
         byte[] compressed = Compress(type, data);

@@ -12,7 +12,7 @@ public class ExpandedBatchTests
     [InlineData(CompressionType.Snappy)]
     [InlineData(CompressionType.Lz4)]
     [InlineData(CompressionType.Zstd)]
-    public void A_part_keeps_its_offsets_its_times_and_its_transaction(CompressionType codec)
+    internal void A_part_keeps_its_offsets_its_times_and_its_transaction(CompressionType codec)
     {
         RecordBatchView part = Cut(Batch(codec), 103, 105);
         Assert.Equal([(103, 997, 3), (104, 996, 4)], RecordsOf(part));

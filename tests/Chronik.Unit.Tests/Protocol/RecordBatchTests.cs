@@ -15,7 +15,7 @@ public class RecordBatchTests
     [InlineData("snappy", CompressionType.Snappy)]
     [InlineData("lz4", CompressionType.Lz4)]
     [InlineData("zstd", CompressionType.Zstd)]
-    public void Batches_of_Kafka_are_read_with_every_codec(string name, CompressionType type)
+    internal void Batches_of_Kafka_are_read_with_every_codec(string name, CompressionType type)
     {
         byte[] bytes = GoldenBatches.Get(name);
         RecordBatchView batch = new(bytes);

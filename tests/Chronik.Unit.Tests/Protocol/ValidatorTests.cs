@@ -11,7 +11,7 @@ public class ValidatorTests
 
     private static readonly RecordBatchRules Rules = new(MaxBatchBytes: 1 << 20);
 
-    public static TheoryData<CompressionType> Codecs => [.. Enum.GetValues<CompressionType>()];
+    public static IEnumerable<object[]> Codecs => new TheoryData<CompressionType>(Enum.GetValues<CompressionType>());
 
     [Theory]
     [InlineData("none")]
@@ -27,7 +27,7 @@ public class ValidatorTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void The_validator_reports_the_content_of_the_records(CompressionType type)
+    internal void The_validator_reports_the_content_of_the_records(CompressionType type)
     {
         byte[] bytes = new RecordBatchBuilder { Compression = type }
             .Add(Now, [1], []).Add(Now + 9, [2], null).Add(Now + 9, null, new byte[200_000]).Add(Now + 3, null, []).Build();
@@ -198,14 +198,14 @@ public class ValidatorTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void A_batch_without_any_bytes_behind_the_header_is_refused(CompressionType type) =>
+    internal void A_batch_without_any_bytes_behind_the_header_is_refused(CompressionType type) =>
         Assert.NotEqual(KafkaError.None, Validate(Around([], type, count: 1), out _));
 
     [Theory]
     [InlineData(CompressionType.Gzip)]
     [InlineData(CompressionType.Lz4)]
     [InlineData(CompressionType.Zstd)]
-    public void A_decompression_bomb_ends_at_the_limit_without_memory(CompressionType type)
+    internal void A_decompression_bomb_ends_at_the_limit_without_memory(CompressionType type)
     {
         // One record that claims the length of all zeros after it.
         byte[] bomb = new byte[64 << 20];
@@ -222,7 +222,7 @@ public class ValidatorTests
     [Theory]
     [InlineData(27, KafkaError.None)]
     [InlineData(28, KafkaError.CorruptMessage)]
-    public void A_zstd_window_may_have_128_MiB(int windowLog, KafkaError expected)
+    internal void A_zstd_window_may_have_128_MiB(int windowLog, KafkaError expected)
     {
         byte[] records = new RecordBatchBuilder().Add(Now, null, new byte[9 << 20]).Build()[RecordBatchView.HeaderSize..];
         byte[] frame = CodecTests.Compress(CompressionType.Zstd, records);

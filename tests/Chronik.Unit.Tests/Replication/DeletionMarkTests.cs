@@ -39,7 +39,7 @@ public sealed class DeletionMarkTests : RecordRig
     [InlineData("m0", KafkaError.PolicyViolation)]
     [InlineData("m-1", KafkaError.InvalidRecord)]
     [InlineData("mall", KafkaError.InvalidRecord)]
-    public void A_mark_with_a_wrong_number_is_refused(string mark, KafkaError error)
+    internal void A_mark_with_a_wrong_number_is_refused(string mark, KafkaError error)
     {
         LeadAlone();
         foreach (string record in (string[])["v1", "v2", "m1"]) Write(record);

@@ -45,7 +45,7 @@ public sealed class DeliverySenderTests : DeliveryRig
     [Theory]
     [InlineData(KafkaError.OutOfOrderSequenceNumber)]
     [InlineData(KafkaError.InvalidProducerEpoch)]
-    public void A_move_whose_numbers_the_target_refuses_gets_a_new_producer(KafkaError error)
+    internal void A_move_whose_numbers_the_target_refuses_gets_a_new_producer(KafkaError error)
     {
         LeadAlone();
         Write("a");

@@ -11,7 +11,7 @@ public sealed class ImportedBatchesTests
     [Theory]
     [InlineData(CompressionType.None)]
     [InlineData(CompressionType.Zstd)]
-    public void Gaps_become_holes_and_no_foreign_producer_remains(CompressionType codec)
+    internal void Gaps_become_holes_and_no_foreign_producer_remains(CompressionType codec)
     {
         byte[] sparse = new RecordBatchFilter().Apply(new(Three(20, codec)), (in record) => record.Offset.Value == 21).ToArray();
         byte[] emptied = new byte[EmptyBatch.Bytes];

@@ -51,7 +51,7 @@ public sealed class KeyIndexerTests : RecordRig
     [Theory]
     [InlineData(CompressionType.None)]
     [InlineData(CompressionType.Gzip)]
-    public void A_step_reads_a_limited_number_of_expanded_bytes(CompressionType compression)
+    internal void A_step_reads_a_limited_number_of_expanded_bytes(CompressionType compression)
     {
         ScanBytes = 1_500;
         Config = Config with { KeyIndex = KeyIndexMode.Off };

@@ -87,7 +87,7 @@ public sealed class ScheduleLimitTests : DeliveryRig
     [Theory]
     [InlineData(900, CompressionType.Gzip)]
     [InlineData(1, CompressionType.None)]
-    public void A_copy_keeps_the_producers_codec_if_that_makes_it_smaller(int length, CompressionType codec)
+    internal void A_copy_keeps_the_producers_codec_if_that_makes_it_smaller(int length, CompressionType codec)
     {
         LeadAlone();
         RecordBatchBuilder batch = Record("key", new string('x', length));

@@ -16,7 +16,7 @@ public sealed class VersionRefusalTests : RecordRig
     [Theory]
     [InlineData(true, KafkaError.PolicyViolation)]
     [InlineData(false, KafkaError.NotLeaderOrFollower)]
-    public void A_conflict_is_reported_only_with_a_committed_version(bool isCommitted, KafkaError error)
+    internal void A_conflict_is_reported_only_with_a_committed_version(bool isCommitted, KafkaError error)
     {
         LeadThree();
         _replica.Lease.Extend(long.MaxValue);

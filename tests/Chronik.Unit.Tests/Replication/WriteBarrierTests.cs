@@ -33,7 +33,7 @@ public sealed class WriteBarrierTests
     [Theory]
     [InlineData(MessageKind.HeartbeatReply)]
     [InlineData(MessageKind.AppendReply)]
-    public void A_repeated_reply_leaves_with_its_own_write_and_delays_no_earlier_one(MessageKind kind)
+    internal void A_repeated_reply_leaves_with_its_own_write_and_delays_no_earlier_one(MessageKind kind)
     {
         _barrier.Hold(1, Reply(kind, round: 1));
         _barrier.Hold(2, Reply(kind, round: 2));

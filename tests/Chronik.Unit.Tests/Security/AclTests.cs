@@ -16,7 +16,7 @@ public sealed class AclTests
     private static readonly Authorizer Open = new([], allowsUnprotected: true);
 
     /// <summary>Each rule set, an operation of alice on the topic "orders", and the expected answer.</summary>
-    public static TheoryData<string, AclOperation, bool> Decisions() => new()
+    public static IEnumerable<object[]> Decisions() => new TheoryData<string, AclOperation, bool>
     {
         { "", Read, false },
         { "allow Read orders", Read, true },
@@ -49,7 +49,7 @@ public sealed class AclTests
 
     [Theory]
     [MemberData(nameof(Decisions))]
-    public void A_decision_is_Kafkas(string rules, AclOperation operation, bool isAllowed)
+    internal void A_decision_is_Kafkas(string rules, AclOperation operation, bool isAllowed)
     {
         AclTable acls = Table([.. rules.Split(';', StringSplitOptions.RemoveEmptyEntries).Select(Parse)]);
         Assert.Equal(isAllowed, Strict.Decide(acls, Alice, operation, Topic, "orders").IsAllowed);

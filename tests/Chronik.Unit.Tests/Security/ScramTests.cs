@@ -28,7 +28,7 @@ public sealed class ScramTests
     [InlineData(ScramMechanism.Sha256, "alice", "pw")]
     [InlineData(ScramMechanism.Sha512, "alice", "pw")]
     [InlineData(ScramMechanism.Sha512, "a=b,c", "pässword, with = and ,")]
-    public void A_client_with_the_password_logs_in_and_one_without_does_not(ScramMechanism mechanism, string user, string password)
+    internal void A_client_with_the_password_logs_in_and_one_without_does_not(ScramMechanism mechanism, string user, string password)
     {
         TestUsers users = new();
         users.Add(user, mechanism, password);

@@ -113,7 +113,7 @@ public sealed class PartitionLogTests : IDisposable
     [InlineData(CompressionType.Snappy)]
     [InlineData(CompressionType.Lz4)]
     [InlineData(CompressionType.Zstd)]
-    public void A_timestamp_finds_its_record_exactly(CompressionType compression)
+    internal void A_timestamp_finds_its_record_exactly(CompressionType compression)
     {
         PartitionLog log = _storage.OpenLog(Make.GroupA, Tiny);
         long offset = 0;

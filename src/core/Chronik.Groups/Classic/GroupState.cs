@@ -1,8 +1,7 @@
 namespace Chronik.Groups;
 
 /// <summary>The states of a classic group, with Kafka's names.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum GroupState
+internal enum GroupState
 {
     /// <summary>No members; may have offsets.</summary>
     Empty,

@@ -3,8 +3,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BalancerInput
+internal sealed record BalancerInput
 {
     /// <summary>The unreachable brokers, and for how long each was unreachable.</summary>
     public IReadOnlyDictionary<NodeId, TimeSpan> Down { get; init; } = ImmutableDictionary<NodeId, TimeSpan>.Empty;
@@ -29,8 +28,7 @@ public sealed record BalancerInput
 /// <summary>A change of a partition's replicas, or only of their order, which selects another preferred leader.</summary>
 /// <param name="From">The current replicas, the preferred leader first.</param>
 /// <param name="To">The new replicas, the preferred leader first.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BalancerMove(
+internal sealed record BalancerMove(
     string Topic, int Partition, ImmutableArray<NodeId> From, ImmutableArray<NodeId> To, string Reason)
 {
     /// <summary>True if data must move; false if only the preferred leader changes.</summary>
@@ -38,11 +36,9 @@ public sealed record BalancerMove(
 }
 
 /// <summary>A replica on a draining broker for which no other broker has room.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StuckReplica(string Topic, int Partition, NodeId Broker, int Factor);
+internal sealed record StuckReplica(string Topic, int Partition, NodeId Broker, int Factor);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum BalancerScope
+internal enum BalancerScope
 {
     /// <summary>Only replicas of dead, draining brokers. This repairs under-replicated partitions.</summary>
     Dead,
@@ -55,8 +51,7 @@ public enum BalancerScope
 
 /// <param name="Moves">At most one per partition. Leaves out partitions that are already moving.</param>
 /// <param name="Stuck">Replicas that cannot leave their draining broker.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BalancerPlan(IReadOnlyList<BalancerMove> Moves, IReadOnlyList<StuckReplica> Stuck);
+internal sealed record BalancerPlan(IReadOnlyList<BalancerMove> Moves, IReadOnlyList<StuckReplica> Stuck);
 
 /// <summary>
 /// Plans moves so that all brokers hold about as many replicas, and lead about as many partitions. Pure: the same image and input give the
@@ -76,8 +71,7 @@ public sealed record BalancerPlan(IReadOnlyList<BalancerMove> Moves, IReadOnlyLi
 /// The balancer ignores differences of 1, or of less than 5 % of the average. It neither empties nor fills unreachable brokers. If a
 /// broker is lost for good, an operator removes it, which drains it. Only goal 1 may give a replica to an unfit broker.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Balancer
+internal static class Balancer
 {
     /// <summary>A broker may be down for this long before the balancer works without it, so that a restart moves nothing.</summary>
     public static readonly TimeSpan DownGrace = TimeSpan.FromMinutes(10);

@@ -6,19 +6,16 @@ namespace Chronik.Metadata;
 /// Records to append to the metadata log as one batch; empty if nothing changes. The results are valid once the batch is committed.
 /// </param>
 /// <param name="Results">One per item of the command, in the same order.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Decision(IReadOnlyList<MetadataRecord> Records, IReadOnlyList<ItemResult> Results);
+internal sealed record Decision(IReadOnlyList<MetadataRecord> Records, IReadOnlyList<ItemResult> Results);
 
 /// <param name="Message">
 /// The reason of a refusal, with the limit, its value and its key if there is one. After success: null, or a note for the operator.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public record ItemResult(KafkaError Error, string? Message);
+internal record ItemResult(KafkaError Error, string? Message);
 
 /// <param name="Name">Null if the request named an id that does not exist.</param>
 /// <param name="Id"><see cref="TopicId.None"/> if there is none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicResult(KafkaError Error, string? Message, string? Name, TopicId Id) : ItemResult(Error, Message)
+internal sealed record TopicResult(KafkaError Error, string? Message, string? Name, TopicId Id) : ItemResult(Error, Message)
 {
     /// <summary>-1 after a refusal or a deletion.</summary>
     public int PartitionCount { get; init; } = -1;
@@ -30,16 +27,13 @@ public sealed record TopicResult(KafkaError Error, string? Message, string? Name
     public IReadOnlyList<ConfigDescription> Configs { get; init; } = [];
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigResult(KafkaError Error, string? Message, ConfigResource Resource) : ItemResult(Error, Message);
+internal sealed record ConfigResult(KafkaError Error, string? Message, ConfigResource Resource) : ItemResult(Error, Message);
 
 /// <summary>A block of producer ids, starting with <paramref name="First"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProducerIdsResult(KafkaError Error, string? Message, long First, int Count) : ItemResult(Error, Message);
+internal sealed record ProducerIdsResult(KafkaError Error, string? Message, long First, int Count) : ItemResult(Error, Message);
 
 /// <summary>The input of a decision besides the image and the command.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DecisionContext
+internal sealed record DecisionContext
 {
     /// <summary>The node that decides. Its configs are the defaults.</summary>
     public required NodeId Self { get; init; }

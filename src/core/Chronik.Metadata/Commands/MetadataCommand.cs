@@ -7,20 +7,16 @@ namespace Chronik.Metadata;
 /// <summary>
 /// A request of a client or a broker to change the metadata. <see cref="MetadataMachine.Decide"/> returns a result for each item.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record MetadataCommand;
+internal abstract record MetadataCommand;
 
 /// <summary>Sets the cluster's id. The first command of each cluster. Returns one <see cref="ItemResult"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FormCluster(string ClusterId) : MetadataCommand;
+internal sealed record FormCluster(string ClusterId) : MetadataCommand;
 
 /// <summary>Returns a <see cref="TopicResult"/> per topic.</summary>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CreateTopics(IReadOnlyList<NewTopic> Topics, bool ValidateOnly = false) : MetadataCommand;
+internal sealed record CreateTopics(IReadOnlyList<NewTopic> Topics, bool ValidateOnly = false) : MetadataCommand;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NewTopic
+internal sealed record NewTopic
 {
     public required string Name { get; init; }
 
@@ -42,8 +38,7 @@ public sealed record NewTopic
 }
 
 /// <summary>A partition's brokers as the client chose them, the preferred leader first.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionAssignment(int Partition, IReadOnlyList<NodeId> Replicas);
+internal sealed record PartitionAssignment(int Partition, IReadOnlyList<NodeId> Replicas);
 
 /// <summary>
 /// Creates topics whose first records are in an object store. Returns one <see cref="ItemResult"/>: all topics are created, or none.
@@ -52,8 +47,7 @@ public sealed record PartitionAssignment(int Partition, IReadOnlyList<NodeId> Re
 /// <param name="Epoch">All leaders of these topics get higher epochs.</param>
 /// <param name="NextProducerId">Lower producer ids are never allocated.</param>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RestoreTopics(IReadOnlyList<TopicToRestore> Topics, int Epoch, long NextProducerId, bool ValidateOnly = false)
+internal sealed record RestoreTopics(IReadOnlyList<TopicToRestore> Topics, int Epoch, long NextProducerId, bool ValidateOnly = false)
     : MetadataCommand
 {
     /// <summary>Null if the old cluster has stored none.</summary>
@@ -67,8 +61,7 @@ internal sealed record SettingsToRestore(IReadOnlyList<byte[]> Records, IReadOnl
 
 /// <param name="Id">The id in the old cluster, which the topic keeps.</param>
 /// <param name="Topic">The topic as it was. It gets fewer replicas if the cluster has fewer brokers.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicToRestore(TopicId Id, NewTopic Topic)
+internal sealed record TopicToRestore(TopicId Id, NewTopic Topic)
 {
     /// <summary>Null if the records come from the cluster's own store.</summary>
     [JsonInclude]
@@ -76,8 +69,7 @@ public sealed record TopicToRestore(TopicId Id, NewTopic Topic)
 }
 
 /// <summary>Returns a <see cref="TopicResult"/> per topic.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteTopics(IReadOnlyList<TopicReference> Topics) : MetadataCommand;
+internal sealed record DeleteTopics(IReadOnlyList<TopicReference> Topics) : MetadataCommand;
 
 /// <summary>
 /// Replaces an unfinished copy with an empty one, in which the groups keep their offsets. Returns one <see cref="ItemResult"/>. Repeating
@@ -87,8 +79,7 @@ internal sealed record RestartImport(string Name, TopicId Id) : MetadataCommand;
 
 /// <param name="Name">Null if the id is given.</param>
 /// <param name="Id"><see cref="TopicId.None"/> if the name is given.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TopicReference(string? Name, TopicId Id)
+internal readonly record struct TopicReference(string? Name, TopicId Id)
 {
     public static TopicReference ByName(string name) => new(name, TopicId.None);
 
@@ -97,47 +88,39 @@ public readonly record struct TopicReference(string? Name, TopicId Id)
 
 /// <summary>Returns a <see cref="TopicResult"/> per topic.</summary>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CreatePartitions(IReadOnlyList<MorePartitions> Topics, bool ValidateOnly = false) : MetadataCommand;
+internal sealed record CreatePartitions(IReadOnlyList<MorePartitions> Topics, bool ValidateOnly = false) : MetadataCommand;
 
 /// <param name="TotalCount">The new number of partitions, including the existing ones.</param>
 /// <param name="Assignments">The brokers of each new partition in order; null to let the controller choose.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MorePartitions(string Name, int TotalCount, IReadOnlyList<IReadOnlyList<NodeId>>? Assignments = null);
+internal sealed record MorePartitions(string Name, int TotalCount, IReadOnlyList<IReadOnlyList<NodeId>>? Assignments = null);
 
 /// <summary>Replaces all configs of resources (AlterConfigs). Returns a <see cref="ConfigResult"/> per resource.</summary>
 /// <param name="Resources">Keys that are not named return to their defaults.</param>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AlterConfigs(IReadOnlyList<ConfigReplacement> Resources, bool ValidateOnly = false) : MetadataCommand;
+internal sealed record AlterConfigs(IReadOnlyList<ConfigReplacement> Resources, bool ValidateOnly = false) : MetadataCommand;
 
 /// <summary>The new configs of a resource. A null value is refused.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigReplacement(ConfigResource Resource, IReadOnlyList<KeyValuePair<string, string?>> Configs);
+internal sealed record ConfigReplacement(ConfigResource Resource, IReadOnlyList<KeyValuePair<string, string?>> Configs);
 
 /// <summary>
 /// Changes single configs of resources (KIP-339). Returns a <see cref="ConfigResult"/> per resource. All changes of a resource succeed, or
 /// none.
 /// </summary>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record IncrementalAlterConfigs(IReadOnlyList<ConfigAlteration> Resources, bool ValidateOnly = false) : MetadataCommand;
+internal sealed record IncrementalAlterConfigs(IReadOnlyList<ConfigAlteration> Resources, bool ValidateOnly = false) : MetadataCommand;
 
 /// <summary>The changes of one resource, each key at most once.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigAlteration(ConfigResource Resource, IReadOnlyList<ConfigChange> Changes);
+internal sealed record ConfigAlteration(ConfigResource Resource, IReadOnlyList<ConfigChange> Changes);
 
 /// <summary>Allocates a block of producer ids. Returns one <see cref="ProducerIdsResult"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AllocateProducerIds(int Count) : MetadataCommand;
+internal sealed record AllocateProducerIds(int Count) : MetadataCommand;
 
 /// <summary>
 /// Registers a broker or its new endpoints, and marks it as live. Returns one <see cref="ItemResult"/>: DUPLICATE_BROKER_REGISTRATION if a
 /// live broker with another data directory has the id.
 /// </summary>
 /// <param name="Endpoints">The broker's listeners; at least one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegisterBroker(NodeId Id, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack) : MetadataCommand
+internal sealed record RegisterBroker(NodeId Id, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack) : MetadataCommand
 {
     public Guid Directory { get; init; }
 
@@ -166,20 +149,17 @@ public sealed record RegisterBroker(NodeId Id, ImmutableArray<BrokerEndpoint> En
 /// broker does not support the level, or if it is below the current one, because older nodes cannot read records of the current level.
 /// </summary>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChangeLevel(int Level, bool ValidateOnly = false) : MetadataCommand;
+internal sealed record ChangeLevel(int Level, bool ValidateOnly = false) : MetadataCommand;
 
 /// <summary>
 /// Reports the in-sync replicas of partitions. Returns an <see cref="ItemResult"/> per partition to their leader: FENCED_LEADER_EPOCH if a
 /// later leader has reported, UNKNOWN_TOPIC_OR_PARTITION if the partition was deleted.
 /// </summary>
 /// <param name="Leader">The node that leads the partitions.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChangeIsr(NodeId Leader, IReadOnlyList<PartitionIsr> Partitions) : MetadataCommand;
+internal sealed record ChangeIsr(NodeId Leader, IReadOnlyList<PartitionIsr> Partitions) : MetadataCommand;
 
 /// <summary>The in-sync replicas of a partition, including the leader, and the leader's epoch.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionIsr(TopicId Topic, int Partition, LeaderEpoch Epoch, IReadOnlyList<NodeId> Isr);
+internal sealed record PartitionIsr(TopicId Topic, int Partition, LeaderEpoch Epoch, IReadOnlyList<NodeId> Isr);
 
 /// <summary>
 /// Moves partitions to other brokers, or cancels moves (KIP-455). Returns an <see cref="ItemResult"/> per partition. The partition's leader
@@ -187,8 +167,7 @@ public sealed record PartitionIsr(TopicId Topic, int Partition, LeaderEpoch Epoc
 /// </summary>
 /// <param name="Items">Each partition at most once.</param>
 /// <param name="AllowFactorChange">True if the move may change the number of replicas.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AlterReassignments(IReadOnlyList<Reassignment> Items, bool AllowFactorChange = true) : MetadataCommand
+internal sealed record AlterReassignments(IReadOnlyList<Reassignment> Items, bool AllowFactorChange = true) : MetadataCommand
 {
     /// <summary>Whether the balancer sent the command. It leaves partitions alone for a while after an operator has placed some.</summary>
     public bool IsFromBalancer { get; init; }
@@ -203,8 +182,7 @@ public sealed record AlterReassignments(IReadOnlyList<Reassignment> Items, bool 
 internal sealed record ChangeReplicationFactor(string? Topic, int Factor, bool ValidateOnly = false) : MetadataCommand;
 
 /// <param name="Target">The new brokers, the preferred leader first; null to cancel the current move.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Reassignment(string Topic, int Partition, IReadOnlyList<NodeId>? Target);
+internal sealed record Reassignment(string Topic, int Partition, IReadOnlyList<NodeId>? Target);
 
 /// <summary>
 /// Reports that a partition's Raft group has the members that a move asked for. Returns one <see cref="ItemResult"/>: INVALID_REQUEST if
@@ -212,8 +190,7 @@ public sealed record Reassignment(string Topic, int Partition, IReadOnlyList<Nod
 /// shows the end of the move, so a refusal does no harm.
 /// </summary>
 /// <param name="Voters">The group's current voters, in any order.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CompleteReassignment(TopicId Topic, int Partition, LeaderEpoch Epoch, IReadOnlyList<NodeId> Voters) : MetadataCommand
+internal sealed record CompleteReassignment(TopicId Topic, int Partition, LeaderEpoch Epoch, IReadOnlyList<NodeId> Voters) : MetadataCommand
 {
     /// <summary>The completed move (<see cref="PartitionImage.Move"/>); null if only the voters identify it.</summary>
     public KafkaOffset? Move { get; init; }
@@ -223,19 +200,16 @@ public sealed record CompleteReassignment(TopicId Topic, int Partition, LeaderEp
 /// Removes a broker that will not return. Returns one <see cref="ItemResult"/>. Refused if the broker is live, because it would register
 /// again at once, and if it has replicas, because no other broker would replace them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record UnregisterBroker(NodeId Id) : MetadataCommand;
+internal sealed record UnregisterBroker(NodeId Id) : MetadataCommand;
 
 /// <summary>Marks a broker as live or down. Returns one <see cref="ItemResult"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChangeLiveness(NodeId Id, bool IsLive) : MetadataCommand;
+internal sealed record ChangeLiveness(NodeId Id, bool IsLive) : MetadataCommand;
 
 /// <summary>
 /// Drains a broker before it is removed or gets another disk, or ends the draining. Returns one <see cref="ItemResult"/>: POLICY_VIOLATION
 /// names the data that would be lost. A success names the topics that get fewer replicas. Repeating the command does no harm.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DrainBroker(NodeId Id, bool IsDraining) : MetadataCommand
+internal sealed record DrainBroker(NodeId Id, bool IsDraining) : MetadataCommand
 {
     /// <summary>True to unregister the broker when it is empty.</summary>
     public bool ThenRemove { get; init; }

@@ -4,8 +4,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>A broker's configs under Kafka's names, for DescribeConfigs and as defaults of topics.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class BrokerConfigs
+internal static class BrokerConfigs
 {
     public const string ReplicaLagTimeMaxMs = "replica.lag.time.max.ms";
 

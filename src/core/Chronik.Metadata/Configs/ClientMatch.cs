@@ -3,8 +3,7 @@ using System.Text.RegularExpressions;
 namespace Chronik.Metadata;
 
 /// <summary>A condition that a client must meet to send metrics: the whole value of a property matches a regular expression.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientMatch(string Property, Regex Pattern)
+internal sealed record ClientMatch(string Property, Regex Pattern)
 {
     public const string ClientId = "client_id";
 

@@ -7,12 +7,10 @@ namespace Chronik.Metadata;
 /// <summary>Which clients are to send which metrics.</summary>
 /// <param name="Metrics">The beginnings of their names; * for all.</param>
 /// <param name="Match">The conditions that a client must meet.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MetricsSubscription(IReadOnlyList<string> Metrics, int IntervalMs, IReadOnlyList<ClientMatch> Match);
+internal sealed record MetricsSubscription(IReadOnlyList<string> Metrics, int IntervalMs, IReadOnlyList<ClientMatch> Match);
 
 /// <summary>The configs of a subscription to metrics of clients (KIP-714).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ClientMetricsConfigs
+internal static class ClientMetricsConfigs
 {
     internal const string Metrics = "metrics";
     internal const string IntervalMs = "interval.ms";

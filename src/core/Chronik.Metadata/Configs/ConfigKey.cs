@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>The numbers are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ConfigType : sbyte
+internal enum ConfigType : sbyte
 {
     Boolean = 1,
 
@@ -23,8 +22,7 @@ public enum ConfigType : sbyte
 }
 
 /// <summary>Where the value of a config comes from. The numbers are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ConfigSource : sbyte
+internal enum ConfigSource : sbyte
 {
     DynamicTopic = 1,
 
@@ -43,8 +41,7 @@ public enum ConfigSource : sbyte
     DynamicGroup = 8,
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ConfigEffect
+internal enum ConfigEffect
 {
     Served,
 
@@ -54,8 +51,7 @@ public enum ConfigEffect
     None,
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigKey
+internal sealed record ConfigKey
 {
     public required string Name { get; init; }
 
@@ -81,12 +77,10 @@ public sealed record ConfigKey
 /// <param name="Value">The effective value; null if the config is not set and has no default.</param>
 /// <param name="IsReadOnly">True if it cannot change while the broker runs.</param>
 /// <param name="Synonyms">All places that set the config, the effective one first. May be empty.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigDescription(
+internal sealed record ConfigDescription(
     ConfigKey Key, string? Value, ConfigSource Source, bool IsReadOnly, IReadOnlyList<ConfigSynonym> Synonyms);
 
 /// <summary>A place that sets a config.</summary>
 /// <param name="Name">The key in that place.</param>
 /// <param name="Value">Null for a password.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigSynonym(string Name, string? Value, ConfigSource Source);
+internal sealed record ConfigSynonym(string Name, string? Value, ConfigSource Source);

@@ -5,8 +5,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>The configs of single groups.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GroupConfigs
+internal static class GroupConfigs
 {
     internal const string ShareLockDuration = "share.record.lock.duration.ms";
     internal const string ShareDeliveryCount = QueueKeys.DeliveryLimit;

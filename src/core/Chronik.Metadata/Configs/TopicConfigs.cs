@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>The names of topic configs, and their effective values: the topic's own, or else the broker's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TopicConfigs
+internal static class TopicConfigs
 {
     public const string CleanupPolicy = "cleanup.policy";
 

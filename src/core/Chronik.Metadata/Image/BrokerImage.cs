@@ -4,16 +4,14 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>The address of a broker's listener, as clients or other brokers use it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BrokerEndpoint(string Listener, string Host, int Port)
+internal readonly record struct BrokerEndpoint(string Listener, string Host, int Port)
 {
     /// <summary>The listener for other brokers. It comes after those for clients, and clients never see it.</summary>
     public const string ForBrokers = "AKKA";
 }
 
 /// <param name="Endpoints">Its listeners; at least one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BrokerImage(NodeId Id, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack)
+internal sealed record BrokerImage(NodeId Id, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack)
 {
     /// <summary>
     /// The address for other brokers; null if the broker runs alone, or has registered with a version that did not report it.

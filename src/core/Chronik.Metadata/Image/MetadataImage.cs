@@ -8,8 +8,7 @@ namespace Chronik.Metadata;
 /// The persistent dictionaries share most of their nodes between images. So a change to one of thousands of topics is cheap, and readers
 /// may keep old images. Each topic is in both dictionaries, by name and by id.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MetadataImage : ITopicCatalogue
+internal sealed class MetadataImage : ITopicCatalogue
 {
     internal static readonly ImmutableSortedDictionary<string, string> NoConfigs =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);

@@ -11,8 +11,7 @@ namespace Chronik.Metadata;
 /// The data directory of each broker when the replica was placed there (KIP-858), in the same order; <see cref="Guid.Empty"/> if unknown. A
 /// broker with another directory has lost the replica and its votes.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionImage(ImmutableArray<NodeId> Replicas, ImmutableArray<Guid> Directories)
+internal sealed record PartitionImage(ImmutableArray<NodeId> Replicas, ImmutableArray<Guid> Directories)
 {
     /// <summary>A partition with unknown directories.</summary>
     public PartitionImage(ImmutableArray<NodeId> replicas)

@@ -5,8 +5,7 @@ namespace Chronik.Metadata;
 /// <summary>
 /// The first metadata records after a node has taken its cluster over. The node is the only broker and has all partitions.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TakenOver
+internal static class TakenOver
 {
     /// <summary>
     /// Number of producer ids to skip. The old cluster may have allocated them without this node's knowledge. If another producer got the

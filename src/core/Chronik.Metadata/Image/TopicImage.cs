@@ -3,8 +3,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicImage
+internal sealed record TopicImage
 {
     public required string Name { get; init; }
 

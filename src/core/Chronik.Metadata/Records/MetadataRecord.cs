@@ -4,8 +4,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <param name="Kind">Commands refuse a value that is not in the enumeration.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ConfigResource(ConfigResourceKind Kind, string Name)
+internal readonly record struct ConfigResource(ConfigResourceKind Kind, string Name)
 {
     public static readonly ConfigResource AllBrokers = new(ConfigResourceKind.Broker, "");
 
@@ -35,19 +34,15 @@ public readonly record struct ConfigResource(ConfigResourceKind Kind, string Nam
 }
 
 /// <summary>A change of the metadata, as one record of __cluster_metadata. See <see cref="MetadataRecordCodec"/> for the format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record MetadataRecord;
+internal abstract record MetadataRecord;
 
 /// <summary>The cluster was created, or a standby has taken it over under a new id.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterFormed(string ClusterId) : MetadataRecord;
+internal sealed record ClusterFormed(string ClusterId) : MetadataRecord;
 
 /// <summary>Raises the cluster's level. The records after it may need the new level.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LevelChanged(int Level) : MetadataRecord;
+internal sealed record LevelChanged(int Level) : MetadataRecord;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicCreated(
+internal sealed record TopicCreated(
     string Name,
     TopicId Id,
     ImmutableArray<PartitionImage> Partitions,
@@ -60,8 +55,7 @@ public sealed record TopicCreated(
 /// <param name="Id">The topic keeps the id that it had in the old cluster.</param>
 /// <param name="Epoch">All leaders of the topic get higher epochs.</param>
 /// <param name="Partitions">Number of restored partitions. Later ones were added afterwards.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicRestored(TopicId Id, int Epoch, int Partitions) : MetadataRecord
+internal sealed record TopicRestored(TopicId Id, int Epoch, int Partitions) : MetadataRecord
 {
     /// <summary>Null if the records come from the cluster's own store, which has the plan.</summary>
     internal RestoreSource? Source { get; init; }
@@ -73,28 +67,22 @@ public sealed record TopicRestored(TopicId Id, int Epoch, int Partitions) : Meta
 /// <param name="Partitions">By number: the outline of each partition's plan, as JSON.</param>
 internal sealed record RestoreSource(string? Store, TopicId Topic, IReadOnlyList<string> Partitions);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicDeleted(TopicId Id) : MetadataRecord;
+internal sealed record TopicDeleted(TopicId Id) : MetadataRecord;
 
 /// <param name="First">The number of the first new partition.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionsAdded(TopicId Id, int First, ImmutableArray<PartitionImage> Partitions) : MetadataRecord;
+internal sealed record PartitionsAdded(TopicId Id, int First, ImmutableArray<PartitionImage> Partitions) : MetadataRecord;
 
 /// <summary>A leader has reported its partition's in-sync replicas.</summary>
 /// <param name="Isr">Includes the leader. In the order of the replicas.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record IsrChanged(TopicId Id, int Partition, LeaderEpoch Epoch, ImmutableArray<NodeId> Isr) : MetadataRecord;
+internal sealed record IsrChanged(TopicId Id, int Partition, LeaderEpoch Epoch, ImmutableArray<NodeId> Isr) : MetadataRecord;
 
 /// <param name="Value">Null after the config was removed, so that the default applies.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigChanged(ConfigResource Resource, string Key, string? Value) : MetadataRecord;
+internal sealed record ConfigChanged(ConfigResource Resource, string Key, string? Value) : MetadataRecord;
 
 /// <summary>All producer ids below <paramref name="NextProducerId"/> are allocated.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProducerIdsAllocated(long NextProducerId) : MetadataRecord;
+internal sealed record ProducerIdsAllocated(long NextProducerId) : MetadataRecord;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BrokerRegistered(NodeId Id, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack) : MetadataRecord
+internal sealed record BrokerRegistered(NodeId Id, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack) : MetadataRecord
 {
     /// <summary>The id of its data directory; empty in records of version 0.</summary>
     public Guid Directory { get; init; }
@@ -109,12 +97,10 @@ public sealed record BrokerRegistered(NodeId Id, ImmutableArray<BrokerEndpoint> 
 }
 
 /// <summary>A broker was unreachable for too long, or has returned. A registration also makes it live.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BrokerLivenessChanged(NodeId Id, bool IsLive) : MetadataRecord;
+internal sealed record BrokerLivenessChanged(NodeId Id, bool IsLive) : MetadataRecord;
 
 /// <param name="IsLeaving">True to unregister the broker when it is empty; only if it drains.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BrokerDrainingChanged(NodeId Id, bool IsDraining, bool IsLeaving) : MetadataRecord
+internal sealed record BrokerDrainingChanged(NodeId Id, bool IsDraining, bool IsLeaving) : MetadataRecord
 {
     /// <summary>True to give the broker a replica of every partition, which never votes; only if it drains.</summary>
     public bool IsStandby { get; init; }
@@ -124,8 +110,7 @@ public sealed record BrokerDrainingChanged(NodeId Id, bool IsDraining, bool IsLe
 internal sealed record BrokerDemotionChanged(NodeId Id, bool IsDemoted) : MetadataRecord;
 
 /// <summary>A partition's move has started, changed or ended. The values replace those of the <see cref="PartitionImage"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReassignmentChanged(
+internal sealed record ReassignmentChanged(
     TopicId Id,
     int Partition,
     ImmutableArray<NodeId> Replicas,
@@ -137,12 +122,10 @@ public sealed record ReassignmentChanged(
 internal sealed record FactorWanted(TopicId Id, int Factor) : MetadataRecord;
 
 /// <summary>A broker was removed for good. A new registration brings it back.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BrokerUnregistered(NodeId Id) : MetadataRecord;
+internal sealed record BrokerUnregistered(NodeId Id) : MetadataRecord;
 
 /// <summary>
 /// Cancels all records before it. The rest of the batch states the whole image again (<see cref="MetadataSnapshot.ToRecords"/>), so that
 /// the older part of the log can be deleted.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MetadataRestated : MetadataRecord;
+internal sealed record MetadataRestated : MetadataRecord;

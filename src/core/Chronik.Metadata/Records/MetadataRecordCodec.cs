@@ -7,8 +7,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>This version cannot read a metadata record.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MetadataFormatException(string message) : Exception(message);
+internal sealed class MetadataFormatException(string message) : Exception(message);
 
 /// <summary>
 /// The binary format of metadata records: a type byte, a version byte, then the fields. Numbers are zig-zag variable-length integers.
@@ -18,8 +17,7 @@ public sealed class MetadataFormatException(string message) : Exception(message)
 /// A type keeps its number forever. A new field comes last, and raises the version of its type. A node reads all versions up to its own and
 /// refuses newer ones: if it skipped unknown fields, nodes of different versions would disagree on the metadata.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MetadataRecordCodec
+internal static class MetadataRecordCodec
 {
     private enum RecordType : byte
     {

@@ -3,8 +3,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MetadataSnapshot
+internal static class MetadataSnapshot
 {
     /// <summary>
     /// Returns the shortest list of records that gives this image: <see cref="MetadataRestated"/>, then all entries, ordered by id and

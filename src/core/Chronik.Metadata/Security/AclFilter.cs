@@ -8,8 +8,7 @@ namespace Chronik.Metadata;
 /// <param name="Host">The host in the rule.</param>
 /// <param name="Operation">An operation, or <see cref="AclOperation.Any"/>.</param>
 /// <param name="Permission">A permission, or <see cref="AclPermission.Any"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AclFilter(
+internal sealed record AclFilter(
     AclResourceType ResourceType = AclResourceType.Any,
     string? ResourceName = null,
     AclPatternType PatternType = AclPatternType.Any,

@@ -1,8 +1,7 @@
 namespace Chronik.Metadata;
 
 /// <summary>The kinds of resources that ACLs protect; the values are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AclResourceType : byte
+internal enum AclResourceType : byte
 {
     /// <summary>A value that Kafka does not know; refused where it is used.</summary>
     Unknown = 0,
@@ -19,8 +18,7 @@ public enum AclResourceType : byte
 }
 
 /// <summary>How the name of a rule is compared with the name of a resource; the values are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AclPatternType : byte
+internal enum AclPatternType : byte
 {
     /// <summary>A value that Kafka does not know; refused where it is used.</summary>
     Unknown = 0,
@@ -39,8 +37,7 @@ public enum AclPatternType : byte
 }
 
 /// <summary>What a client does with a resource; the values are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AclOperation : byte
+internal enum AclOperation : byte
 {
     /// <summary>A value that Kafka does not know; refused where it is used.</summary>
     Unknown = 0,
@@ -65,8 +62,7 @@ public enum AclOperation : byte
 }
 
 /// <summary>Whether a rule allows or denies; the values are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AclPermission : byte
+internal enum AclPermission : byte
 {
     /// <summary>A value that Kafka does not know; refused where it is used.</summary>
     Unknown = 0,
@@ -86,8 +82,7 @@ public enum AclPermission : byte
 /// <param name="Host">The client's address as text, or its network; <see cref="AnyName"/> for every address.</param>
 /// <param name="Operation">The operation, or <see cref="AclOperation.All"/>.</param>
 /// <param name="Permission">Whether it allows or denies.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AclRule(
+internal sealed record AclRule(
     AclResourceType ResourceType,
     string ResourceName,
     AclPatternType PatternType,

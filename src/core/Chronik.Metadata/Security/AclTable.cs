@@ -7,8 +7,7 @@ namespace Chronik.Metadata;
 /// The access control list, indexed by principal and resource. Immutable: a changed rule makes another table, so a decision never sees a
 /// rule that is gone.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AclTable
+internal sealed class AclTable
 {
     /// <summary>No rule at all.</summary>
     public static readonly AclTable Empty = new();

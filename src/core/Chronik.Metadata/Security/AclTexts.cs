@@ -3,8 +3,7 @@ using System.Text;
 namespace Chronik.Metadata;
 
 /// <summary>The names that Kafka's tools and logs have for the parts of a rule: <c>TRANSACTIONAL_ID</c>, <c>DENY</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class AclTexts
+internal static class AclTexts
 {
     public static string Text(this AclResourceType type) => Name(type);
 

@@ -11,8 +11,7 @@ namespace Chronik.Metadata;
 /// <param name="IssuedMs">When it was created.</param>
 /// <param name="MaxMs">When it expires at the latest.</param>
 /// <param name="ExpiresMs">When it expires unless it is renewed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DelegationToken(
+internal sealed record DelegationToken(
     string Owner, string Requester, ImmutableArray<string> Renewers, long IssuedMs, long MaxMs, long ExpiresMs)
 {
     /// <summary>Whether a principal can own or renew tokens. Other types are the broker's own, and no ACL restricts them.</summary>

@@ -6,8 +6,7 @@ namespace Chronik.Metadata;
 /// Values by resource pattern. Finds those whose pattern covers a name by a few look-ups, however many patterns there are: one for the
 /// name, one for <c>*</c>, and one for each length that a prefix has. Immutable, like the image that it belongs to.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PatternMap<T>
+internal sealed class PatternMap<T>
 {
     internal static readonly PatternMap<T> Empty = new(ImmutableDictionary<PatternKey, T>.Empty, []);
 

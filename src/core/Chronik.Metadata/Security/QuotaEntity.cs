@@ -6,8 +6,7 @@ namespace Chronik.Metadata;
 /// <param name="User">The name of the principal.</param>
 /// <param name="ClientId">The client id.</param>
 /// <param name="Address">The client's address; never together with the others.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct QuotaEntity(string? User, string? ClientId = null, string? Address = null) : IComparable<QuotaEntity>
+internal readonly record struct QuotaEntity(string? User, string? ClientId = null, string? Address = null) : IComparable<QuotaEntity>
 {
     /// <summary>Stands for all names without a quota of their own. No client can have this name.</summary>
     public const string Default = "";
@@ -40,8 +39,7 @@ public readonly record struct QuotaEntity(string? User, string? ClientId = null,
 }
 
 /// <summary>The keys of quotas, which are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class QuotaKeys
+internal static class QuotaKeys
 {
     /// <summary>Bytes per second that a client may produce.</summary>
     public const string ProducerByteRate = "producer_byte_rate";

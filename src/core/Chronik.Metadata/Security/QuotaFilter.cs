@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>How a part of a filter is compared; the values are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum QuotaMatchType : byte
+internal enum QuotaMatchType : byte
 {
     /// <summary>The entity has this name.</summary>
     Exact = 0,
@@ -19,8 +18,7 @@ public enum QuotaMatchType : byte
 /// <summary>Selects quotas, as DescribeClientQuotas asks for them.</summary>
 /// <param name="Parts">Everything that an entity has to have.</param>
 /// <param name="IsStrict">Whether it may have nothing else.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QuotaFilter(IReadOnlyList<QuotaFilterPart> Parts, bool IsStrict)
+internal sealed record QuotaFilter(IReadOnlyList<QuotaFilterPart> Parts, bool IsStrict)
 {
     /// <summary>Why the filter is refused, with Kafka's error and text; null when it is valid.</summary>
     public ItemResult? Refusal
@@ -68,5 +66,4 @@ public sealed record QuotaFilter(IReadOnlyList<QuotaFilterPart> Parts, bool IsSt
 /// <param name="Type"><c>user</c>, <c>client-id</c> or <c>ip</c>.</param>
 /// <param name="Match">How it is compared.</param>
 /// <param name="Name">The name; only for an exact match.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QuotaFilterPart(string Type, QuotaMatchType Match, string? Name = null);
+internal sealed record QuotaFilterPart(string Type, QuotaMatchType Match, string? Name = null);

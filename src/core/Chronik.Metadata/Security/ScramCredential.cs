@@ -1,8 +1,7 @@
 namespace Chronik.Metadata;
 
 /// <summary>The mechanisms of SASL/SCRAM; the values are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ScramMechanism : byte
+internal enum ScramMechanism : byte
 {
     /// <summary>A value that Kafka does not know; refused where it is used.</summary>
     Unknown = 0,
@@ -19,8 +18,7 @@ public enum ScramMechanism : byte
 /// <param name="Iterations">How often the password was hashed.</param>
 /// <param name="StoredKey">Proves that a client knows the password.</param>
 /// <param name="ServerKey">Proves to the client that the server knows the credential.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ScramCredential(
+internal sealed record ScramCredential(
     ReadOnlyMemory<byte> Salt, int Iterations, ReadOnlyMemory<byte> StoredKey, ReadOnlyMemory<byte> ServerKey)
 {
     /// <summary>The fewest iterations that Kafka's clients accept.</summary>

@@ -4,8 +4,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>The part of the metadata with users, ACLs, quotas and delegation tokens.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SecurityImage
+internal sealed record SecurityImage
 {
     /// <summary>A cluster without ACLs, users, quotas and tokens.</summary>
     public static readonly SecurityImage Empty = new();
@@ -73,8 +72,7 @@ public sealed record SecurityImage
 /// <summary>One credential's key: a user has one for each mechanism.</summary>
 /// <param name="Name">The name of the user.</param>
 /// <param name="Mechanism">The mechanism.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ScramUser(string Name, ScramMechanism Mechanism) : IComparable<ScramUser>
+internal readonly record struct ScramUser(string Name, ScramMechanism Mechanism) : IComparable<ScramUser>
 {
     public int CompareTo(ScramUser other)
     {

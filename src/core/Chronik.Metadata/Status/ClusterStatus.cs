@@ -4,8 +4,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>The status of the cluster. Facts of nodes that did not answer in time are null.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterStatus
+internal sealed record ClusterStatus
 {
     public required string ClusterId { get; init; }
 
@@ -58,18 +57,15 @@ public sealed record ClusterStatus
 /// <param name="Leader">The controller.</param>
 /// <param name="Epoch">The leader's epoch.</param>
 /// <param name="Members">Voters and learners.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QuorumStatus(NodeId Leader, int Epoch, IReadOnlyList<QuorumMemberStatus> Members);
+internal sealed record QuorumStatus(NodeId Leader, int Epoch, IReadOnlyList<QuorumMemberStatus> Members);
 
 /// <summary>A member of the metadata's group.</summary>
 /// <param name="Node">Its node.</param>
 /// <param name="IsVoter">False for a learner, which only follows the log.</param>
 /// <param name="Lag">Missing records; -1 when unknown.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QuorumMemberStatus(NodeId Node, bool IsVoter, long Lag);
+internal sealed record QuorumMemberStatus(NodeId Node, bool IsVoter, long Lag);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeStatus
+internal sealed record NodeStatus
 {
     public required NodeId Id { get; init; }
 
@@ -140,23 +136,20 @@ public sealed record NodeStatus
 /// <summary>How complete a standby's replicas are, by its own account.</summary>
 /// <param name="SecondsBehind">They have all records that were committed before this time; null while they are incomplete.</param>
 /// <param name="RecordsBehind">Missing records, by the leaders' latest answers.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StandbyStatus(double? SecondsBehind, long RecordsBehind);
+internal sealed record StandbyStatus(double? SecondsBehind, long RecordsBehind);
 
 /// <param name="Directory">The data directory.</param>
 /// <param name="TotalBytes">The disk's size; -1 when unknown.</param>
 /// <param name="FreeBytes">Free space; -1 when unknown.</param>
 /// <param name="Failure">The reason why storage has stopped; null while it works.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DiskStatus(string Directory, long TotalBytes, long FreeBytes, string? Failure);
+internal sealed record DiskStatus(string Directory, long TotalBytes, long FreeBytes, string? Failure);
 
 /// <param name="Topics">Number of topics.</param>
 /// <param name="All">Number of partitions.</param>
 /// <param name="UnderReplicated">Partitions with replicas out of sync. Replicas that are being added do not count.</param>
 /// <param name="Leaderless">Partitions without a known leader.</param>
 /// <param name="Moving">Partitions that are being moved.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionCounts(int Topics, int All, int UnderReplicated, int Leaderless, int Moving);
+internal sealed record PartitionCounts(int Topics, int All, int UnderReplicated, int Leaderless, int Moving);
 
 /// <summary>A partition without a leader, or with replicas out of sync.</summary>
 /// <param name="Topic">The topic's name.</param>
@@ -165,8 +158,7 @@ public sealed record PartitionCounts(int Topics, int All, int UnderReplicated, i
 /// <param name="Replicas">The nodes with a replica, the preferred leader first.</param>
 /// <param name="Isr">The in-sync replicas.</param>
 /// <param name="Reason">The problem, for people.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionTrouble(
+internal sealed record PartitionTrouble(
     string Topic, int Partition, NodeId Leader, IReadOnlyList<NodeId> Replicas, IReadOnlyList<NodeId> Isr, string Reason);
 
 /// <summary>A partition that is being moved.</summary>
@@ -177,8 +169,7 @@ public sealed record PartitionTrouble(
 /// <param name="Fraction">Progress of the slowest new replica, from 0 to 1; null while unknown.</param>
 /// <param name="RecordsLeft">Records that the slowest new replica lacks; -1 while unknown.</param>
 /// <param name="SecondsLeft">Estimated time at the current pace; null without one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MoveStatus(
+internal sealed record MoveStatus(
     string Topic, int Partition, IReadOnlyList<NodeId> From, IReadOnlyList<NodeId> To, double? Fraction, long RecordsLeft,
     double? SecondsLeft);
 
@@ -190,8 +181,7 @@ public sealed record MoveStatus(
 /// <param name="Reason">Why it does not move the rest; null when it does, or nothing is left.</param>
 /// <param name="MovesLeft">Partitions that still need another replica, without those that are moving.</param>
 /// <param name="SecondsLeft">Estimated time for all moves at the current pace; null while unknown.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BalancerStatus(bool IsEnabled, string State, string? Reason, int MovesLeft, double? SecondsLeft);
+internal sealed record BalancerStatus(bool IsEnabled, string State, string? Reason, int MovesLeft, double? SecondsLeft);
 
 /// <summary>A replica that is being restored from a snapshot.</summary>
 /// <param name="Topic">The topic's name.</param>
@@ -202,11 +192,9 @@ public sealed record BalancerStatus(bool IsEnabled, string State, string? Reason
 /// <param name="BytesDone">Bytes received.</param>
 /// <param name="BytesTotal">Bytes in total; 0 while unknown.</param>
 /// <param name="SecondsLeft">Estimated time at the current pace; null without one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransferStatus(
+internal sealed record TransferStatus(
     string Topic, int Partition, NodeId From, NodeId To, bool IsWaiting, long BytesDone, long BytesTotal, double? SecondsLeft);
 
 /// <param name="Plan">All moves until the cluster is balanced.</param>
 /// <param name="Reason">Why the balancer does not carry out the plan now; null when it does, or nothing is left.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PlannedBalance(BalancerPlan Plan, string? Reason);
+internal sealed record PlannedBalance(BalancerPlan Plan, string? Reason);

@@ -5,8 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Chronik.Security;
 
 /// <summary>Reads certificates from PEM and PKCS#12 files. The content tells which of the two a file is.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CertificateFile
+internal static class CertificateFile
 {
     private const uint JavaKeyStore = 0xFEEDFEED;
     private const uint JavaExtendedKeyStore = 0xCECECECE;

@@ -9,8 +9,7 @@ namespace Chronik.Security;
 /// generated root, whose key is thrown away. A refused chain is built again with the reissued certificate and that root. So the system
 /// still checks signatures, dates, constraints and purposes, and none of its errors is overlooked.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TrustStore
+internal sealed class TrustStore
 {
     private const string AuthorityKeyIdentifier = "2.5.29.35";
 

@@ -4,8 +4,7 @@ using System.Text;
 namespace Chronik.Protocol.Clients;
 
 /// <summary>The settings of a Kafka client, as its property files have them. Keys that are not asked for have no effect.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientProperties
+internal sealed class ClientProperties
 {
     private static readonly char[] Spaces = [' ', '\t', '\f'];
 

@@ -3,8 +3,7 @@ using System.Text.RegularExpressions;
 namespace Chronik.Protocol.Clients;
 
 /// <summary>Reads the value of <c>sasl.jaas.config</c>: <c>Module required name="value" ...;</c></summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class JaasConfig
+internal static partial class JaasConfig
 {
     private const int Octal = 8;
 

@@ -20,8 +20,7 @@ public sealed record SaslCredentials(string Mechanism, string User, string Passw
 /// <summary>The client's side of SCRAM (RFC 5802), PLAIN (RFC 4616) and OAUTHBEARER (RFC 7628).</summary>
 /// <param name="credentials">The user.</param>
 /// <param name="nonce">Letters and digits that were never used before.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SaslClient(SaslCredentials credentials, string nonce)
+internal sealed class SaslClient(SaslCredentials credentials, string nonce)
 {
     public const string Sha256 = "SCRAM-SHA-256";
     public const string Sha512 = "SCRAM-SHA-512";

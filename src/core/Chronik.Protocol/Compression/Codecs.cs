@@ -6,8 +6,7 @@ using ZstdSharp;
 namespace Chronik.Protocol.Compression;
 
 /// <summary>Compresses record batches, and decompresses them up to a limit.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Codecs
+internal static class Codecs
 {
     private const int FirstBlock = 64 * 1024;
 

@@ -1,8 +1,7 @@
 namespace Chronik.Protocol.Compression;
 
 /// <summary>The codec of a batch: bits 0 to 2 of its attributes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CompressionType
+internal enum CompressionType
 {
     None = 0,
 

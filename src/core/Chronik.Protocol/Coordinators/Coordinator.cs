@@ -10,8 +10,7 @@ namespace Chronik.Protocol;
 /// Each input is a method. After an input the caller carries out <see cref="Effects"/> and clears them. An exception means that the
 /// coordinator's state cannot be trusted: drop it, and load another one from the log.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class Coordinator
+internal abstract class Coordinator
 {
     public virtual CoordinatorEffects Effects => State.Effects;
 

@@ -6,12 +6,10 @@ namespace Chronik.Protocol;
 /// <param name="Token">The token that came with the request.</param>
 /// <param name="Response">The answer.</param>
 /// <param name="Refusal">For the log: the limit that refused the request, and its key. Null when no limit did.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CoordinatorReply(object Token, IResponseMessage Response, string? Refusal = null);
+internal readonly record struct CoordinatorReply(object Token, IResponseMessage Response, string? Refusal = null);
 
 /// <summary>One record for a coordinator's log, in Kafka's own format. A value of null is a tombstone.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CoordinatorRecord(byte[] Key, byte[]? Value)
+internal readonly record struct CoordinatorRecord(byte[] Key, byte[]? Value)
 {
     public int Length => Key.Length + (Value?.Length ?? 0);
 }
@@ -20,8 +18,7 @@ public readonly record struct CoordinatorRecord(byte[] Key, byte[]? Value)
 /// <param name="Id">The number that <see cref="Coordinator.Settle"/> reports back.</param>
 /// <param name="Records">At least one.</param>
 /// <param name="Transaction">The transaction that the records belong to. It gets a batch of its own.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CoordinatorWrite(
+internal readonly record struct CoordinatorWrite(
     long Id, IReadOnlyList<CoordinatorRecord> Records, CoordinatorTransaction? Transaction = null);
 
 /// <summary>A producer's transaction that commits offsets.</summary>
@@ -31,12 +28,10 @@ public readonly record struct CoordinatorWrite(
 /// An offset that the log had reached when the transaction's coordinator confirmed that the transaction is open. Null when the log itself
 /// shows that.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CoordinatorTransaction(long ProducerId, short ProducerEpoch, KafkaOffset? ConfirmedAt = null);
+internal readonly record struct CoordinatorTransaction(long ProducerId, short ProducerEpoch, KafkaOffset? ConfirmedAt = null);
 
 /// <summary>What a coordinator asks for. The caller carries it out after each input, and clears it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class CoordinatorEffects
+internal class CoordinatorEffects
 {
     /// <summary>Answers that may leave now: the log has everything that they promise.</summary>
     public List<CoordinatorReply> Replies { get; } = [];

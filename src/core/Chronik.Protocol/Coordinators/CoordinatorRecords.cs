@@ -3,8 +3,7 @@ using System.Buffers.Binary;
 namespace Chronik.Protocol;
 
 /// <summary>Encodes the records of __consumer_offsets and __transaction_state in Kafka's format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CoordinatorRecords
+internal static class CoordinatorRecords
 {
     /// <summary>The record type, followed by the body.</summary>
     public static byte[] EncodeKey<TKey>(TKey key)

@@ -4,8 +4,7 @@ namespace Chronik.Protocol;
 
 /// <summary>What the parts of a coordinator share: the time, the effects, and the writes that the log has not confirmed.</summary>
 /// <param name="clock">Milliseconds since 1970 (UTC).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class CoordinatorState(Func<long> clock)
+internal abstract class CoordinatorState(Func<long> clock)
 {
     private readonly Queue<PendingWrite> _pending = new();
 

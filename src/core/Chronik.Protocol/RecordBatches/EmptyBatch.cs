@@ -6,8 +6,7 @@ namespace Chronik.Protocol.RecordBatches;
 /// <summary>
 /// Makes batches without records. Compaction puts them in place of removed records, so that the log has no gap. Clients skip them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EmptyBatch
+internal static class EmptyBatch
 {
     public const int Bytes = RecordBatchView.HeaderSize;
 

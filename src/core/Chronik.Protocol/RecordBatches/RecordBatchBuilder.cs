@@ -6,8 +6,7 @@ using Chronik.Protocol.Compression;
 namespace Chronik.Protocol.RecordBatches;
 
 /// <summary>Makes record batches for coordinators, control records and tests. Can be reused after <see cref="Clear"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RecordBatchBuilder
+internal sealed class RecordBatchBuilder
 {
     private readonly ArrayBufferWriter<byte> _records = new();
     private readonly ArrayBufferWriter<byte> _body = new(); // The record that is being added; in Build, the compressed records.

@@ -5,8 +5,7 @@ using Chronik.Protocol.Compression;
 namespace Chronik.Protocol.RecordBatches;
 
 /// <summary>Compresses a batch again, for a topic whose compression.type differs from the producer's codec.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RecordBatchCompressor
+internal static class RecordBatchCompressor
 {
     private const int ChunkSize = 64 * 1024;
 

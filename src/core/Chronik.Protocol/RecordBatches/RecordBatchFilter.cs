@@ -7,15 +7,13 @@ using Chronik.Protocol.Compression;
 namespace Chronik.Protocol.RecordBatches;
 
 /// <summary>Returns true for a record that must be kept.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate bool RecordPredicate(in RecordView record);
+internal delegate bool RecordPredicate(in RecordView record);
 
 /// <summary>
 /// Removes records from batches. Keeps the offsets, timestamps, headers and order of the others, and the offsets, sequence and codec of the
 /// batch. The result no longer belongs to a transaction. Not thread-safe; reuses its buffers.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RecordBatchFilter
+internal sealed class RecordBatchFilter
 {
     private const int PieceBytes = 64 << 10;
 

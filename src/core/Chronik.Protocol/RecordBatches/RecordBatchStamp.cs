@@ -4,8 +4,7 @@ using Chronik.Model;
 namespace Chronik.Protocol.RecordBatches;
 
 /// <summary>Changes the fields of a producer's batch that the broker sets, in place.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RecordBatchStamp
+internal static class RecordBatchStamp
 {
     /// <summary>The checksum covers neither field, so it stays valid.</summary>
     public static void Place(Span<byte> batch, KafkaOffset baseOffset, LeaderEpoch epoch)

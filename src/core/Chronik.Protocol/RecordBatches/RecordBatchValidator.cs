@@ -11,8 +11,7 @@ namespace Chronik.Protocol.RecordBatches;
 /// <param name="LatestTimestamp">In milliseconds since 1970.</param>
 /// <param name="AllowControl">Never true for a client's batch.</param>
 /// <param name="MaxDecompressedBytes">The size limit of the decompressed records. Limits the time that one batch can take.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RecordBatchRules(
+internal readonly record struct RecordBatchRules(
     int MaxBatchBytes,
     bool AllowZstd = true,
     long EarliestTimestamp = long.MinValue,
@@ -31,8 +30,7 @@ public readonly record struct RecordBatchRules(
 /// The index of the first record without a key; -1 when all have one. Compacted topics refuse records without a key.
 /// </param>
 /// <param name="BadRecord">The index of the invalid record; -1 when the batch is valid, or invalid as a whole.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RecordBatchInfo(long MaxTimestamp, int MaxTimestampDelta, int FirstNullKey, int BadRecord)
+internal readonly record struct RecordBatchInfo(long MaxTimestamp, int MaxTimestampDelta, int FirstNullKey, int BadRecord)
 {
     public bool HasNullKey => FirstNullKey >= 0;
 }
@@ -44,8 +42,7 @@ public readonly record struct RecordBatchInfo(long MaxTimestamp, int MaxTimestam
 /// Reads every record. Compressed records go through one small pooled buffer, so a decompression bomb costs time but no memory.
 /// <see cref="RecordBatchRules.MaxDecompressedBytes"/> limits that time.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RecordBatchValidator
+internal static class RecordBatchValidator
 {
     private const string WrongDelta = "has the offset delta";
 

@@ -8,8 +8,7 @@ namespace Chronik.Protocol.RecordBatches;
 /// A record batch (message format 2) in memory. Reading a header field costs one load. Only the header's presence is checked here;
 /// <see cref="RecordBatchValidator"/> checks the rest once, when a batch arrives.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct RecordBatchView
+internal readonly ref struct RecordBatchView
 {
     /// <summary>The bytes before the first record.</summary>
     public const int HeaderSize = 61;

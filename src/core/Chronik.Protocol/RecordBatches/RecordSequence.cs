@@ -7,8 +7,7 @@ namespace Chronik.Protocol.RecordBatches;
 /// A record is valid until the next call of <see cref="MoveNext"/>. Dispose, which foreach calls, returns the pooled memory. A batch that
 /// was validated when it arrived causes no errors; others can throw <see cref="ProtocolException"/> or <see cref="InvalidDataException"/>.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct RecordSequence : IDisposable
+internal ref struct RecordSequence : IDisposable
 {
     private readonly RecordBatchView _batch;
     private readonly int _maxRecordBytes;

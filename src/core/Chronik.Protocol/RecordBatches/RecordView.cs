@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Protocol.RecordBatches;
 
 /// <summary>One record of a batch, without a copy.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct RecordView
+internal readonly ref struct RecordView
 {
     private readonly ReadOnlySpan<byte> _headers;
     private readonly ReadOnlySpan<byte> _value;
@@ -68,8 +67,7 @@ public readonly ref struct RecordView
     private ProtocolException Skipped() => new($"at offset {Offset}, {WhySkipped}");
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct RecordHeaderView(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isNull)
+internal readonly ref struct RecordHeaderView(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isNull)
 {
     /// <summary>In UTF-8.</summary>
     public ReadOnlySpan<byte> Key { get; } = key;
@@ -81,8 +79,7 @@ public readonly ref struct RecordHeaderView(ReadOnlySpan<byte> key, ReadOnlySpan
 }
 
 /// <summary>Reads the headers of a record without allocations.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct RecordHeaders
+internal ref struct RecordHeaders
 {
     private RecordScanner _scanner;
     private int _left;

@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Replication;
 
 /// <summary>Kafka's acks: when a produce request is answered.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RequiredAcks : short
+internal enum RequiredAcks : short
 {
     All = -1, // When the batch is committed and enough in-sync replicas have it (acks=all).
     None = 0, // Never (acks=0).
@@ -17,8 +16,7 @@ public enum RequiredAcks : short
 /// </summary>
 /// <param name="batch">A batch in format v2. The replica takes over the reference, and writes into the buffer.</param>
 /// <param name="slot">Passed back to the sink, so that one sink can serve a request for many partitions.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink, int slot)
+internal class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink, int slot)
 {
     public BufferSlice Batch { get; } = batch;
 
@@ -107,8 +105,7 @@ internal sealed record BatchRefusal(KafkaError Error, string Message, int? BadRe
 }
 
 /// <summary>Receives the results of appends: once per request, on the replica's thread, so it must only hand them over.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IAppendSink
+internal interface IAppendSink
 {
     void Appended(int slot, in AppendResult result);
 }
@@ -121,8 +118,7 @@ public interface IAppendSink
 /// <param name="LogAppendTimeMs">
 /// The broker's timestamp (LogAppendTime), otherwise -1. For a duplicate, the largest timestamp of the batch.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AppendResult(
+internal readonly record struct AppendResult(
     KafkaError Error, KafkaOffset BaseOffset, long LogAppendTimeMs, KafkaOffset LogStartOffset, string? Message)
 {
     /// <summary>For a batch that keeps its producer's timestamps.</summary>

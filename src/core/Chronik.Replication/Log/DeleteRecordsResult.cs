@@ -3,5 +3,4 @@ using Chronik.Model;
 namespace Chronik.Replication;
 
 /// <summary>The result of DeleteRecords. The low watermark is the partition's first readable offset.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteRecordsResult(KafkaError Error, KafkaOffset LowWatermark);
+internal sealed record DeleteRecordsResult(KafkaError Error, KafkaOffset LowWatermark);

@@ -7,8 +7,7 @@ namespace Chronik.Replication;
 /// Where each leader epoch begins in a partition (KIP-101, KIP-279). Immutable. The partition's checkpoint stores it; later epochs return
 /// when the entries after the checkpoint are applied again.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EpochHistory
+internal sealed class EpochHistory
 {
     public static readonly EpochHistory Empty = new([]);
 
@@ -70,5 +69,4 @@ public sealed class EpochHistory
     }
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct EpochStart(LeaderEpoch Epoch, KafkaOffset Start);
+internal readonly record struct EpochStart(LeaderEpoch Epoch, KafkaOffset Start);

@@ -10,17 +10,14 @@ namespace Chronik.Replication;
 /// <param name="StableOffset">
 /// No transaction before this offset was open when the marker was applied, so later aborted transactions begin here or after it.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AbortedTransaction(
+internal readonly record struct AbortedTransaction(
     long ProducerId, KafkaOffset FirstOffset, KafkaOffset LastOffset, KafkaOffset StableOffset);
 
 /// <summary>A transaction that has records and no marker yet.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct OpenTransaction(short Epoch, KafkaOffset FirstOffset);
+internal readonly record struct OpenTransaction(short Epoch, KafkaOffset FirstOffset);
 
 /// <summary>Open and aborted transactions. Immutable, so that a reader gets them from the same moment as the batches.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TransactionIndex
+internal sealed class TransactionIndex
 {
     public static readonly TransactionIndex Empty = new([], [], AbortedList.Empty);
 

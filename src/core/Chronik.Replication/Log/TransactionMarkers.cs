@@ -6,8 +6,7 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Replication;
 
 /// <summary>The control batches that end transactions, in Kafka's format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TransactionMarkers
+internal static class TransactionMarkers
 {
     private const short Abort = 0;
     private const short Commit = 1;

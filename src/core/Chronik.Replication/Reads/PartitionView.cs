@@ -8,8 +8,7 @@ namespace Chronik.Replication;
 /// <see cref="LogStartOffset"/> &lt;= <see cref="LastStableOffset"/> &lt;= <see cref="HighWatermark"/> &lt;= <see cref="LogEndOffset"/>.
 /// While a snapshot is incomplete, its batches may put the high watermark beyond the log end offset.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionView
+internal sealed record PartitionView
 {
     /// <summary>True if this node leads and has committed in its own term, so that the high watermark is current.</summary>
     public required bool IsLeader { get; init; }

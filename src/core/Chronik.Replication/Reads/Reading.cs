@@ -1,8 +1,7 @@
 namespace Chronik.Replication;
 
 /// <summary>Receives the answer to a linearizable read.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IReadSink
+internal interface IReadSink
 {
     /// <summary>Called at most once, and never if the node stops. Any thread may call, so this must only hand over.</summary>
     /// <param name="isCurrent">

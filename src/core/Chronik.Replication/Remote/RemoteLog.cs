@@ -12,8 +12,7 @@ namespace Chronik.Replication;
 /// it may be deleted, even by a node that knows an older state. The exceptions are a rewrite, which replaces the last ranges, and a
 /// join, which replaces neighbours by one range. Only the leader that wrote their objects can list them.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RemoteLog
+internal sealed class RemoteLog
 {
     public static readonly RemoteLog Empty = new(RangeSequence.Empty, KafkaOffset.Zero, isRestored: false, KafkaOffset.Unknown);
 

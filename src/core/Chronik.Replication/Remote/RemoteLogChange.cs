@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Replication;
 
 /// <summary>The payload of an entry of kind <see cref="EntryKind.Remote"/>: a change of the <see cref="RemoteLog"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RemoteLogChange
+internal sealed record RemoteLogChange
 {
     private const byte VersionPacked = 6; // Level 8.
     private const byte VersionWithTransactions = 5; // Level 7.

@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Replication;
 
 /// <summary>What a member did with a record. The numbers are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AcknowledgeType : sbyte
+internal enum AcknowledgeType : sbyte
 {
     Gap = 0, // There is no record at this offset.
     Accept = 1,
@@ -13,8 +12,7 @@ public enum AcknowledgeType : sbyte
     Renew = 4,
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Acknowledgement(KafkaOffset First, KafkaOffset Next, AcknowledgeType Type) : IOffsetRange
+internal readonly record struct Acknowledgement(KafkaOffset First, KafkaOffset Next, AcknowledgeType Type) : IOffsetRange
 {
     /// <summary>The number of the delivery that the member answers; 0 if it does not say.</summary>
     internal short Delivery { get; init; }

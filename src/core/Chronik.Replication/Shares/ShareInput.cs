@@ -5,16 +5,14 @@ namespace Chronik.Replication;
 /// <summary>
 /// An input of a partition's leader about one share group. Its callbacks run on the replica's thread, and must only hand the answer over.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ShareInput(string GroupId)
+internal abstract record ShareInput(string GroupId)
 {
     /// <summary>Answers when this replica does not lead, or does not know the group.</summary>
     public abstract void Refuse(KafkaError error);
 }
 
 /// <summary>A member that wants records. One member after the other reads the log itself, and then acquires what it has read.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IShareReader
+internal interface IShareReader
 {
     /// <summary>
     /// Called once for <see cref="AwaitShares"/>, and again later if there was nothing at first. After an offset, the reader must acquire
@@ -29,15 +27,13 @@ public interface IShareReader
 }
 
 /// <summary>A reader asks for records. Answered through <see cref="IShareReader"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AwaitShares(string GroupId, ShareTerms Terms, IShareReader Reader) : ShareInput(GroupId)
+internal sealed record AwaitShares(string GroupId, ShareTerms Terms, IShareReader Reader) : ShareInput(GroupId)
 {
     public override void Refuse(KafkaError error) => Reader.Offer(error, null);
 }
 
 /// <summary>The reader stops waiting for records.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WithdrawReader(string GroupId, IShareReader Reader) : ShareInput(GroupId)
+internal sealed record WithdrawReader(string GroupId, IShareReader Reader) : ShareInput(GroupId)
 {
     public override void Refuse(KafkaError error)
     {
@@ -46,8 +42,7 @@ public sealed record WithdrawReader(string GroupId, IShareReader Reader) : Share
 
 /// <summary>Takes records for a member (<see cref="RecordLocks.Acquire"/>).</summary>
 /// <param name="Answer">Gets the records; null if this replica may no longer lead.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AcquireShares(
+internal sealed record AcquireShares(
     string GroupId, IShareReader Reader, ShareMember Member, IReadOnlyList<FoundBatch> Found, int Most, bool IsExact,
     Action<IReadOnlyList<ShareRange>?> Answer) : ShareInput(GroupId)
 {
@@ -61,8 +56,7 @@ public sealed record AcquireShares(
 }
 
 /// <summary>A member says what it did with records. Answered once that is committed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AcknowledgeShares(
+internal sealed record AcknowledgeShares(
     string GroupId, ShareMember Member, IReadOnlyList<Acknowledgement> Acknowledgements, Action<KafkaError> Answer) : ShareInput(GroupId)
 {
     /// <summary>The group's settings. A new leader may get answers before any reader has brought them.</summary>
@@ -86,8 +80,7 @@ internal sealed record KeepLocks(string GroupId) : ShareInput(GroupId)
 }
 
 /// <summary>A member is gone: others may have its records.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReleaseShares(string GroupId, ShareMember Member) : ShareInput(GroupId)
+internal sealed record ReleaseShares(string GroupId, ShareMember Member) : ShareInput(GroupId)
 {
     public override void Refuse(KafkaError error)
     {
@@ -97,8 +90,7 @@ public sealed record ReleaseShares(string GroupId, ShareMember Member) : ShareIn
 /// <summary>A request of the group's coordinator. Answered once the change is committed.</summary>
 /// <param name="Epoch">The coordinator's epoch.</param>
 /// <param name="Start">Where the group begins; unknown for the end of the log.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CoordinatorOrder(
+internal sealed record CoordinatorOrder(
     string GroupId, ShareOrderKind Kind, LeaderEpoch Epoch, KafkaOffset Start, Action<KafkaError> Answer) : ShareInput(GroupId)
 {
     /// <summary>True if the group reads no partition yet. Only such a group is refused for lack of memory.</summary>

@@ -1,8 +1,7 @@
 namespace Chronik.Replication;
 
 /// <summary>A member of a share group, on one connection. Its locks end when it closes or loses the connection.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ShareMember(string Id, long Connection)
+internal sealed record ShareMember(string Id, long Connection)
 {
     /// <summary>Holds the locks that a new leader finds in the log, which does not name their members.</summary>
     internal static readonly ShareMember OfEarlierLeader = new("", Connection: -1) { KeepsLocks = true };

@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Replication;
 
 /// <summary>Neighbouring records of a partition.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IOffsetRange
+internal interface IOffsetRange
 {
     KafkaOffset First { get; }
 
@@ -36,8 +35,7 @@ internal static class OffsetRanges
 /// <param name="Next">The offset after the last one.</param>
 /// <param name="Deliveries">How often members got them; 0 for finished records, where it no longer matters.</param>
 /// <param name="IsFinished">True if they were accepted or archived, and are never delivered again.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ShareRange(KafkaOffset First, KafkaOffset Next, short Deliveries, bool IsFinished) : IOffsetRange
+internal readonly record struct ShareRange(KafkaOffset First, KafkaOffset Next, short Deliveries, bool IsFinished) : IOffsetRange
 {
     /// <summary>Dead records are never delivered again, but are not finished until their letters are on their way.</summary>
     internal ShareDeath Death { get; init; }

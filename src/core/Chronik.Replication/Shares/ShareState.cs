@@ -7,8 +7,7 @@ namespace Chronik.Replication;
 /// <param name="Epoch">The highest epoch of a coordinator that wanted the group here. Earlier coordinators are fenced.</param>
 /// <param name="Start">Every record before it is finished.</param>
 /// <param name="Ranges">In order. Records from <paramref name="Start"/> on that are in no range were never given back.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ShareState(LeaderEpoch Epoch, KafkaOffset Start, ImmutableArray<ShareRange> Ranges)
+internal sealed record ShareState(LeaderEpoch Epoch, KafkaOffset Start, ImmutableArray<ShareRange> Ranges)
 {
     internal DroppedRecords Dropped { get; init; }
 

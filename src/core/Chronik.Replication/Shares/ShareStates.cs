@@ -4,8 +4,7 @@ using Chronik.Model;
 namespace Chronik.Replication;
 
 /// <summary>The share groups that read a partition. State of the partition's own log, like its batches. Immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ShareStates
+internal sealed class ShareStates
 {
     public static readonly ShareStates Empty = new(
         ImmutableSortedDictionary.Create<string, ShareState>(StringComparer.Ordinal),

@@ -1,8 +1,7 @@
 namespace Chronik.Replication;
 
 /// <summary>The settings of a share group that decide on deliveries. The defaults are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ShareTerms
+internal sealed record ShareTerms
 {
     public static readonly ShareTerms Default = new();
 

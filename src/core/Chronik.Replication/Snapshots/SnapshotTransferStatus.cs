@@ -9,7 +9,6 @@ namespace Chronik.Replication;
 /// <param name="BytesTotal">Bytes that it lacked when that was last measured; 0 while unknown.</param>
 /// <param name="Elapsed">Without the wait.</param>
 /// <param name="Remaining">An estimate from the pace so far; null while unknown.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotTransferStatus(
+internal sealed record SnapshotTransferStatus(
     TopicPartition Partition, NodeId Peer, bool IsSending, bool IsWaiting, long BytesDone, long BytesTotal, TimeSpan Elapsed,
     TimeSpan? Remaining);

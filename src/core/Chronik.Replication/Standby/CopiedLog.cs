@@ -5,8 +5,7 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>Reads a node's logs before its replicas start.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CopiedLog
+internal static class CopiedLog
 {
     private const int ReadBytes = 1 << 20;
 

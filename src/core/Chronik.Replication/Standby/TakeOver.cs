@@ -9,8 +9,7 @@ namespace Chronik.Replication;
 /// Turns a node's replicas into partitions that this node leads alone. This happens at the first start after the takeover, before the node
 /// talks to others. An interrupted start is repeated, as long as <see cref="NodeIdentity.IsTakingOver"/> is true.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TakeOver
+internal static class TakeOver
 {
     /// <summary>
     /// Each partition skips at least so many offsets. The old cluster may have given them to records that are lost. Consumers

@@ -3,8 +3,7 @@ using Chronik.Metadata;
 namespace Chronik.Security;
 
 /// <summary>What a decision is based on.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AclReason : byte
+internal enum AclReason : byte
 {
     /// <summary>No ACL allows it.</summary>
     NoRule = 0,
@@ -23,8 +22,7 @@ public enum AclReason : byte
 /// <param name="IsAllowed">Whether it may.</param>
 /// <param name="Reason">What the decision is based on.</param>
 /// <param name="Rule">The rule that made it, if one did.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AclDecision(bool IsAllowed, AclReason Reason, AclRule? Rule = null)
+internal readonly record struct AclDecision(bool IsAllowed, AclReason Reason, AclRule? Rule = null)
 {
     /// <summary>The reason for the audit log.</summary>
     public override string ToString() => Reason switch

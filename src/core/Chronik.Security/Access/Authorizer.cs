@@ -10,8 +10,7 @@ namespace Chronik.Security;
 /// </summary>
 /// <param name="superUsers">The principals that may do everything. No rule limits them.</param>
 /// <param name="allowsUnprotected">Whether everybody may use a resource that no rule covers.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Authorizer(IEnumerable<Principal> superUsers, bool allowsUnprotected = false)
+internal sealed class Authorizer(IEnumerable<Principal> superUsers, bool allowsUnprotected = false)
 {
     private readonly FrozenSet<Principal> _superUsers = superUsers.ToFrozenSet();
 

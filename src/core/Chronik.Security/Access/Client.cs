@@ -5,8 +5,7 @@ namespace Chronik.Security;
 /// <summary>The principal and host of a client, which ACLs are matched against.</summary>
 /// <param name="Principal">Its identity.</param>
 /// <param name="Host">Its address, as <see cref="HostOf"/> writes it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Client(Principal Principal, string Host)
+internal sealed record Client(Principal Principal, string Host)
 {
     /// <summary>
     /// An address as Java writes it, because rules compare texts: IPv6 has eight groups without leading zeros, and an IPv4 address in IPv6

@@ -6,8 +6,7 @@ namespace Chronik.Security;
 /// <summary>
 /// Writes the subject of a certificate as Java does (RFC 2253), because mapping rules and ACLs of Kafka clusters have that text.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DistinguishedName
+internal static class DistinguishedName
 {
     /// <summary>The text of a name.</summary>
     /// <param name="encoded">The name in DER, as <c>X500DistinguishedName.RawData</c> has it.</param>

@@ -4,8 +4,7 @@ using Chronik.Metadata;
 namespace Chronik.Security;
 
 /// <summary>The password that a cluster is created with. A prefix in the salt marks its credentials, one for each mechanism.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FirstPassword
+internal static class FirstPassword
 {
     private static ReadOnlySpan<byte> Mark => "first-"u8;
 

@@ -1,15 +1,14 @@
 namespace Chronik.Security;
 
 /// <summary>One login by one mechanism.</summary>
-public interface ISaslExchange
+internal interface ISaslExchange
 {
     /// <summary>Takes the next token of the client. After a failure or an identity there is no next one.</summary>
     SaslStep Next(ReadOnlySpan<byte> token, Users users);
 }
 
 /// <summary>The answer to a token.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SaslStep
+internal sealed record SaslStep
 {
     /// <summary>The bytes for the client.</summary>
     public byte[] Answer { get; private init; } = [];
@@ -54,5 +53,4 @@ public sealed record SaslStep
 /// <param name="Principal">The client.</param>
 /// <param name="ExpiresMs">When its token ends; null: never.</param>
 /// <param name="IsByToken">Whether it logged in with a delegation token. Such a client cannot create tokens.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SaslIdentity(Principal Principal, long? ExpiresMs = null, bool IsByToken = false);
+internal sealed record SaslIdentity(Principal Principal, long? ExpiresMs = null, bool IsByToken = false);

@@ -4,8 +4,7 @@ using Chronik.Metadata;
 namespace Chronik.Security;
 
 /// <summary>PLAIN (RFC 4616): the client sends its password, which is checked against the user's SCRAM credential.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PlainExchange : ISaslExchange
+internal sealed class PlainExchange : ISaslExchange
 {
     /// <summary>The name in SASL handshakes.</summary>
     public const string Name = "PLAIN";

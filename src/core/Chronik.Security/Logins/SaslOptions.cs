@@ -15,7 +15,7 @@ public sealed record SaslOptions
     public IReadOnlyDictionary<string, long> MaxReauthMsByMechanism { get; init; } = new Dictionary<string, long>();
 
     /// <summary>Makes the exchange of a mechanism that is neither SCRAM nor PLAIN; null when it is unknown.</summary>
-    public Func<string, ISaslExchange?> Others { get; init; } = _ => null;
+    internal Func<string, ISaslExchange?> Others { get; init; } = _ => null;
 
     /// <summary>After this time a client of a mechanism has to log in again; 0: never.</summary>
     public long MaxReauthMsOf(string mechanism) => MaxReauthMsByMechanism.GetValueOrDefault(mechanism, MaxReauthMs);

@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Security;
 
 /// <summary>What to do with a request that arrives on a connection.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RequestVerdict : byte
+internal enum RequestVerdict : byte
 {
     /// <summary>Answer it.</summary>
     Serve = 0,
@@ -30,8 +29,7 @@ public enum RequestVerdict : byte
 /// </remarks>
 /// <param name="options">The listener's SASL settings.</param>
 /// <param name="newNonce">Makes a nonce that is never used again; see <see cref="Scram.TextOf"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
+internal sealed class SaslSession(SaslOptions options, Func<string> newNonce)
 {
     private const short HandshakeKey = 17;
     private const short ApiVersionsKey = 18;
@@ -168,8 +166,7 @@ public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
 /// <param name="Message">The text for the client. It does not tell whether the user exists.</param>
 /// <param name="Bytes">The bytes for the client.</param>
 /// <param name="LifetimeMs">After this time the client has to log in again; 0: never.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SaslAnswer(KafkaError Error, string? Message, byte[] Bytes, long LifetimeMs)
+internal sealed record SaslAnswer(KafkaError Error, string? Message, byte[] Bytes, long LifetimeMs)
 {
     /// <summary>Why the login failed, for the log only; null when it did not.</summary>
     public string? Failure { get; init; }

@@ -6,8 +6,7 @@ using Chronik.Metadata;
 namespace Chronik.Security;
 
 /// <summary>The computations of RFC 5802. Passwords are taken as UTF-8 without SASLprep, as Kafka's clients do.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Scram
+internal static class Scram
 {
     /// <summary>The name of a mechanism in SASL handshakes.</summary>
     public static string NameOf(ScramMechanism mechanism) => mechanism switch

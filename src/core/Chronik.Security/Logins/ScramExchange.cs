@@ -8,8 +8,7 @@ namespace Chronik.Security;
 /// <summary>The server's side of SCRAM (RFC 5802), with the extension <c>tokenauth</c> for delegation tokens.</summary>
 /// <param name="mechanism">The mechanism.</param>
 /// <param name="nonce">The server's part of the nonce, used for this login only.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ScramExchange(ScramMechanism mechanism, string nonce) : ISaslExchange
+internal sealed class ScramExchange(ScramMechanism mechanism, string nonce) : ISaslExchange
 {
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 

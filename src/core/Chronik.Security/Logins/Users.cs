@@ -9,8 +9,7 @@ namespace Chronik.Security;
 /// The secret from which credentials for unknown users are invented. Clients must not know it before they log in; the cluster id will do.
 /// </param>
 /// <param name="Tokens">The value of <c>delegation.token.secret.key</c>; null: there are no delegation tokens.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LoginKeys(string Invention, string? Tokens = null)
+internal sealed record LoginKeys(string Invention, string? Tokens = null)
 {
     /// <summary>Omits the keys, so that they cannot get into a log.</summary>
     public override string ToString() => nameof(LoginKeys);
@@ -23,8 +22,7 @@ public sealed record LoginKeys(string Invention, string? Tokens = null)
 /// <param name="image">The users and tokens.</param>
 /// <param name="keys">The keys of the cluster.</param>
 /// <param name="nowMs">The present time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Users(SecurityImage image, LoginKeys keys, long nowMs)
+internal sealed class Users(SecurityImage image, LoginKeys keys, long nowMs)
 {
     /// <summary>The present time.</summary>
     public long NowMs { get; } = nowMs;

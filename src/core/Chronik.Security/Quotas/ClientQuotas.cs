@@ -7,8 +7,7 @@ namespace Chronik.Security;
 /// Measures what clients use of this node, and computes their throttle times. A response is sent at once with the throttle time, and the
 /// node then stops reading from the connection for that time (KIP-219). Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientQuotas
+internal sealed class ClientQuotas
 {
     private const long SweepMs = 60_000;
     private const int MutationBurstSeconds = 11;
@@ -182,5 +181,4 @@ public sealed class ClientQuotas
 /// <param name="Clients">The clients that share the quota.</param>
 /// <param name="Rate">What they use per second.</param>
 /// <param name="PauseMs">How long they had to pause lately, on average of the answers that named a pause.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClientUsage(QuotaEntity Clients, double Rate, double PauseMs);
+internal readonly record struct ClientUsage(QuotaEntity Clients, double Rate, double PauseMs);

@@ -5,12 +5,10 @@ namespace Chronik.Security;
 /// <summary>The limit that holds for a client.</summary>
 /// <param name="Limit">The limit per second.</param>
 /// <param name="SharedBy">The clients that share it: those of a user, those with a client id, or those with both.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct QuotaMatch(double Limit, QuotaEntity SharedBy);
+internal readonly record struct QuotaMatch(double Limit, QuotaEntity SharedBy);
 
 /// <summary>Finds the quota of a client, the most specific one first, in Kafka's order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class QuotaRules
+internal static class QuotaRules
 {
     /// <summary>The quota for a key of <see cref="QuotaKeys"/>; null when there is none.</summary>
     public static QuotaMatch? Find(SecurityImage image, string key, string user, string clientId)

@@ -6,8 +6,7 @@ namespace Chronik.Security;
 /// </summary>
 /// <param name="samples">How many windows are kept; Kafka keeps 11.</param>
 /// <param name="windowMs">The shortest window.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RateMeter(int samples = 11, long windowMs = 1000)
+internal sealed class RateMeter(int samples = 11, long windowMs = 1000)
 {
     private readonly List<Window> _windows = []; // The oldest first.
 

@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>Chooses the segments of a log that compaction may clean, and measures whether a pass is worth it. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CleanableLog
+internal static class CleanableLog
 {
     /// <summary>
     /// Begins a compaction pass. Only one may run at a time, and not on the writer's thread, which it would block. The caller disposes the

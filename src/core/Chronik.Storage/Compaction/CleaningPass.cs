@@ -14,8 +14,7 @@ namespace Chronik.Storage;
 /// so the start of each epoch stays visible. The remaining records of a committed transaction become ordinary batches, which need no
 /// marker. Markers stay as long as tombstones, because a replica that was offline may still have the transaction's records.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CleaningPass : IDisposable
+internal sealed class CleaningPass : IDisposable
 {
     private const int PieceBytes = 1 << 20;
     private const int SmallSegmentDivisor = 64; // A segment below segment.bytes / 64 is merged, even if it loses no record.
@@ -305,8 +304,7 @@ public sealed class CleaningPass : IDisposable
 }
 
 /// <summary>Segments and the new one that replaces them. A caller that does not put the new one in place disposes this object.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RewrittenSegments : IDisposable
+internal sealed class RewrittenSegments : IDisposable
 {
     private readonly PartitionLog _log;
     private Segment? _new;
@@ -336,8 +334,7 @@ public sealed class RewrittenSegments : IDisposable
 /// <param name="CleanedTo">The offset up to which the pass noted keys.</param>
 /// <param name="BeganMs">In milliseconds since 1970.</param>
 /// <param name="DeleteRetentionMs">How long tombstones must stay after this pass.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CleaningResult(KafkaOffset CleanedTo, long BeganMs, long DeleteRetentionMs)
+internal sealed record CleaningResult(KafkaOffset CleanedTo, long BeganMs, long DeleteRetentionMs)
 {
     internal PartitionLog? Log { get; init; }
 

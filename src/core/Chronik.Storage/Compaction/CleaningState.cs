@@ -13,8 +13,7 @@ namespace Chronik.Storage;
 /// <param name="Passes">
 /// When a pass first reached an offset, oldest first. The tombstones below that offset stay for delete.retention.ms from then on.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CleaningState(KafkaOffset CleanedTo, KafkaOffset TombstonesTo, ImmutableArray<CleaningPassed> Passes)
+internal sealed record CleaningState(KafkaOffset CleanedTo, KafkaOffset TombstonesTo, ImmutableArray<CleaningPassed> Passes)
 {
     public static readonly CleaningState None = new(KafkaOffset.Zero, KafkaOffset.Zero, []);
 
@@ -66,5 +65,4 @@ public sealed record CleaningState(KafkaOffset CleanedTo, KafkaOffset Tombstones
 }
 
 /// <summary>A pass reached this offset for the first time at this moment, in milliseconds since 1970.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CleaningPassed(KafkaOffset To, long AtMs);
+internal readonly record struct CleaningPassed(KafkaOffset To, long AtMs);

@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>The limits and settings of a compaction pass.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CleaningTerms
+internal sealed record CleaningTerms
 {
     /// <summary>Compaction may change only records below this offset.</summary>
     public required KafkaOffset Limit { get; init; }
@@ -44,8 +43,7 @@ public sealed record CleaningTerms
 
 /// <param name="CleanBytes">Size of the segments that were cleaned before.</param>
 /// <param name="OldestDirtyMs">When the oldest of the new segments was created, in milliseconds since 1970.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CleaningNeed(long CleanBytes, long DirtyBytes, long OldestDirtyMs)
+internal readonly record struct CleaningNeed(long CleanBytes, long DirtyBytes, long OldestDirtyMs)
 {
     /// <summary>True if the log has tombstones and all of them have expired.</summary>
     public bool HasTombstones { get; init; }

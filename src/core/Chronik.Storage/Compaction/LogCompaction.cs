@@ -4,8 +4,7 @@ namespace Chronik.Storage;
 
 /// <summary>How far a log is compacted, and the files of passes that the writer has not yet put in place.</summary>
 /// <remarks>A pass is one run of compaction, which rewrites segments into new files. The writer is the partition's actor.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogCompaction
+internal sealed class LogCompaction
 {
     private readonly PartitionLog _log;
     private readonly IDisk _disk;

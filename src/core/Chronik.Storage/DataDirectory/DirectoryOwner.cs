@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>The identity of a data directory. Changes are on disk before the node acts on them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DirectoryOwner
+internal sealed class DirectoryOwner
 {
     private readonly IDisk _disk;
     private readonly string _directory;

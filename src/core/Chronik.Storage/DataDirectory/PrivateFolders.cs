@@ -6,8 +6,7 @@ namespace Chronik.Storage;
 /// Keeps other users of the machine from reading records and credentials. <see cref="FileDisk"/> creates folders with mode 0700; earlier
 /// versions and copies of a data directory do not.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PrivateFolders
+internal static class PrivateFolders
 {
     internal const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 

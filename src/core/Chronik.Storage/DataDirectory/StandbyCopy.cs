@@ -9,8 +9,7 @@ namespace Chronik.Storage;
 /// <param name="CompleteAt">The standby has everything that was committed before this moment; null while some of it is missing.</param>
 /// <param name="HeardAt">When leaders last reported their offsets; null if they never did.</param>
 /// <param name="MissingRecords">How many records the standby lacked at that time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StandbyCopy(DateTimeOffset? CompleteAt, DateTimeOffset? HeardAt, long MissingRecords)
+internal sealed record StandbyCopy(DateTimeOffset? CompleteAt, DateTimeOffset? HeardAt, long MissingRecords)
 {
     public const string FileName = "standby.properties";
 

@@ -5,8 +5,7 @@ namespace Chronik.Storage;
 /// <summary>
 /// The data directory of a stopped node. This class changes only its identity, because the rest may be the last replica of the data.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StandbyDirectory : IDisposable
+internal sealed class StandbyDirectory : IDisposable
 {
     private readonly IDisk _disk;
     private readonly string _directory;

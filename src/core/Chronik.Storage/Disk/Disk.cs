@@ -3,8 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Chronik.Storage;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DiskOpen
+internal enum DiskOpen
 {
     Read,
 
@@ -19,8 +18,7 @@ public enum DiskOpen
 
 /// <param name="Name">Without the directory.</param>
 /// <param name="Length">In bytes; 0 for a directory.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DiskEntry(string Name, long Length, bool IsDirectory);
+internal readonly record struct DiskEntry(string Name, long Length, bool IsDirectory);
 
 /// <summary>
 /// File access for all of the storage. Every reader sees writes and renames at once. They survive a power failure only after a sync:
@@ -30,8 +28,7 @@ public readonly record struct DiskEntry(string Name, long Length, bool IsDirecto
 /// Thread-safe. Members throw <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>. If space or file handles are short,
 /// the exception is a <see cref="StorageException"/> with <see cref="StorageException.IsShortage"/>, and the caller may try again.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IDisk
+internal interface IDisk
 {
     /// <summary>Creates a directory and its missing parents. Does nothing if it exists.</summary>
     void CreateDirectory(string path);
@@ -75,8 +72,7 @@ public interface IDisk
 }
 
 /// <summary>An open file. Each read and write names its position, so all threads can share it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IDiskFile : IDisposable
+internal interface IDiskFile : IDisposable
 {
     string Path { get; }
 

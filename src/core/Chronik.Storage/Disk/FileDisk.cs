@@ -6,8 +6,7 @@ namespace Chronik.Storage;
 /// <summary>
 /// The operating system's files: one handle per file, positional reads and writes, and pwritev for several slices on Linux.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FileDisk : IDisk
+internal sealed class FileDisk : IDisk
 {
     private int _openFiles;
 

@@ -7,8 +7,7 @@ namespace Chronik.Storage;
 /// open new files for a moment, and meanwhile Windows does not replace, rename or delete them.
 /// </summary>
 /// <remarks>Never pass a write or a sync: after a failed sync, a later success proves nothing.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FileRetry
+internal sealed class FileRetry
 {
     private const int SharingViolation = unchecked((int)0x80070020);
     private const int LockViolation = unchecked((int)0x80070021);

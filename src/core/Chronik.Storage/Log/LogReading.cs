@@ -4,8 +4,7 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Storage;
 
 /// <summary>Reads the batches of a <see cref="PartitionLog"/>. Any thread may call it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LogReading
+internal static class LogReading
 {
     /// <summary>
     /// Returns whole batches of one segment, starting with the batch that contains <paramref name="from"/>. Returns null if there is none
@@ -293,5 +292,4 @@ public static class LogReading
 }
 
 /// <summary>The part of a log that lies in one segment: its first offset and its size in bytes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LogRange(KafkaOffset From, long Bytes);
+internal readonly record struct LogRange(KafkaOffset From, long Bytes);

@@ -3,8 +3,7 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>Finds the segments that a log's retention time or size no longer allows.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LogRetention
+internal static class LogRetention
 {
     /// <summary>
     /// Returns the new start of the log. Retention deletes whole segments, oldest first. A segment is too old if all its timestamps are

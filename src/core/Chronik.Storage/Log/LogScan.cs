@@ -9,8 +9,7 @@ namespace Chronik.Storage;
 /// <remarks>
 /// Also checks the bytes before <see cref="PartitionLog.LogStartOffset"/> in the first segment, because readers must pass them.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogScan : IDisposable
+internal sealed class LogScan : IDisposable
 {
     private readonly PartitionLog _log;
     private readonly BufferPool _pool;

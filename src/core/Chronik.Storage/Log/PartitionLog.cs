@@ -16,8 +16,7 @@ namespace Chronik.Storage;
 /// the WAL referred to at the start, but of which the checkpoint has no bytes.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PartitionLog
+internal sealed class PartitionLog
 {
     private const int SmallSegmentBytes = 1 << 20; // The lowest segment.bytes of a topic.
 

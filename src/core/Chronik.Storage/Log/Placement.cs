@@ -2,8 +2,7 @@ namespace Chronik.Storage;
 
 /// <summary>Where the batches of one <see cref="WalWrite"/> lie in a segment, one after the other.</summary>
 /// <remarks>Holds a reference to the segment until that write completes.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Placement
+internal sealed class Placement
 {
     internal Placement(Segment segment, long from, long to)
     {

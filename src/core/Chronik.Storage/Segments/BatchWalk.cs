@@ -15,8 +15,7 @@ namespace Chronik.Storage;
 /// if (walk.Damage is { } damage) throw new StorageException($"... is damaged, {damage}") { IsDamage = true };
 /// </code>
 /// </example>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct BatchWalk
+internal ref struct BatchWalk
 {
     private readonly ReadOnlySpan<byte> _batches;
     private bool _mayBeginBefore; // True while the first batch need only contain the offset Next, and may begin before it.
@@ -88,8 +87,7 @@ public ref struct BatchWalk
 /// <param name="Position">Position in bytes from the start of the walk.</param>
 /// <param name="First">The offset at which the batch should start, if known.</param>
 /// <param name="Last">Its last offset according to its header, which may be wrong; unknown without a header.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BatchDamage(int Position, KafkaOffset First, KafkaOffset Last, string Why)
+internal readonly record struct BatchDamage(int Position, KafkaOffset First, KafkaOffset Last, string Why)
 {
     /// <summary>True if the memory ends before the batch. The batch may still be complete in the file.</summary>
     public bool IsCutOff { get; init; }
@@ -103,5 +101,4 @@ public readonly record struct BatchDamage(int Position, KafkaOffset First, Kafka
 }
 
 /// <summary>Receives a correct batch, which is valid until the call returns.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate void BatchReader(in RecordBatchView batch);
+internal delegate void BatchReader(in RecordBatchView batch);

@@ -5,8 +5,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Chronik.Storage;
 
 /// <summary>Batches in a segment file. Keeps the file readable until disposed, even if the segment is deleted.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FileRecords : Records
+internal sealed class FileRecords : Records
 {
     private Segment? _segment;
     private int _length;

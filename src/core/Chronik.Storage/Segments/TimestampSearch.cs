@@ -8,8 +8,7 @@ namespace Chronik.Storage;
 /// Finds records by timestamp. The index tells where to start. From there, each batch is checked, and only batches that may match are
 /// decompressed. Thread-safe, without a lock.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TimestampSearch
+internal static class TimestampSearch
 {
     /// <summary>
     /// Returns the first record in offset order whose timestamp is at least the given one; null if there is none below

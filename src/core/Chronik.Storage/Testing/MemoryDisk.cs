@@ -9,8 +9,7 @@ namespace Chronik.Storage.Testing;
 /// with a journal. Writes to a file survive in any combination of sectors. Thread-safe.
 /// On every system, the paths of <see cref="Fault"/> and of open files have forward slashes and no drive letter.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryDisk : IDisk
+internal sealed class MemoryDisk : IDisk
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<string, MemoryDirectory> _directories = new(StringComparer.Ordinal);

@@ -1,7 +1,6 @@
 namespace Chronik.Storage.Testing;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DiskOperation
+internal enum DiskOperation
 {
     Create,
 

@@ -21,8 +21,7 @@ namespace Chronik.Storage;
 /// the spare ones, so that erased records leave the disk.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Wal
+internal sealed class Wal
 {
     private const long CarriedBytesMax = 1L << 30; // A start reads each write into one array.
 

@@ -12,8 +12,7 @@ namespace Chronik.Broker.Remote;
 /// Reads records that this node's replicas no longer keep from the object store, for clients, on threads of its own. It downloads parts
 /// of objects, and keeps them in a <see cref="PartCache"/>. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RemoteReader : IDisposable
+internal sealed class RemoteReader : IDisposable
 {
     private const int MostThreads = 32;
 

@@ -81,8 +81,7 @@ internal sealed record ControllerSetup(
 }
 
 /// <summary>A change of the metadata was refused, or its result is unknown.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MetadataAppendException : Exception
+internal sealed class MetadataAppendException : Exception
 {
     internal MetadataAppendException(KafkaError error, string message)
         : base($"the metadata was not changed: {error}, {message}") => Error = error;

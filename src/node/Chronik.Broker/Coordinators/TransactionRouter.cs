@@ -19,8 +19,7 @@ namespace Chronik.Broker.Coordinators;
 /// <param name="ProducerEpoch">The producer's epoch.</param>
 /// <param name="Adds">False only checks.</param>
 /// <param name="Partitions">The partitions.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JoinTransaction(
+internal sealed record JoinTransaction(
     string TransactionalId, long ProducerId, short ProducerEpoch, bool Adds, IReadOnlyList<TopicPartition> Partitions) : IRpcMessage;
 
 /// <summary>One result for each partition.</summary>

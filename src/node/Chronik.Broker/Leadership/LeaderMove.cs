@@ -6,8 +6,7 @@ namespace Chronik.Broker.Leadership;
 /// <param name="Topic">The topic's id.</param>
 /// <param name="Partition">The partition's number.</param>
 /// <param name="To">The new leader. With <see cref="NodeId.None"/>, the in-sync replica with the most records becomes leader.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaderMove(TopicId Topic, int Partition, NodeId To);
+internal sealed record LeaderMove(TopicId Topic, int Partition, NodeId To);
 
 /// <summary>The result of transferring leaderships away from a node that stops.</summary>
 /// <param name="Moved">Number of partitions that have a new leader.</param>
@@ -16,5 +15,4 @@ public sealed record LeaderMove(TopicId Topic, int Partition, NodeId To);
 /// are not listed.
 /// </param>
 /// <param name="Took">The duration.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransferReport(int Moved, IReadOnlyList<string> Kept, TimeSpan Took);
+internal sealed record TransferReport(int Moved, IReadOnlyList<string> Kept, TimeSpan Took);

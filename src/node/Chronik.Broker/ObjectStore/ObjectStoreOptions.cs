@@ -5,8 +5,7 @@ namespace Chronik.Broker.Partitions;
 
 /// <summary>The object store of a node.</summary>
 /// <param name="Store">The caller closes the store after the node has stopped.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ObjectStoreOptions(IObjectStore Store)
+internal sealed record ObjectStoreOptions(IObjectStore Store)
 {
     internal const int UsualRequests = 32;
 

@@ -8,8 +8,7 @@ namespace Chronik.Broker.Remote;
 /// <param name="Content">The records; null when it could not be read.</param>
 /// <param name="Trouble">The reason for a failure; null also when the records were deleted meanwhile.</param>
 /// <param name="At">The time of the failure, as a timestamp.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RangeRead(RangeContent? Content, string? Trouble, long At)
+internal sealed record RangeRead(RangeContent? Content, string? Trouble, long At)
 {
     /// <summary>For a part: the offset after its records.</summary>
     internal KafkaOffset Next { get; init; }

@@ -11,8 +11,7 @@ namespace Chronik.Broker.Operations;
 /// The operators' commands, on any node: show the status, and demote, drain, remove and balance brokers. Thread-safe. The metadata records
 /// each change, so it continues when nodes fail. The commands are idempotent.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterOperator
+internal sealed class ClusterOperator
 {
     private const int TroublesShown = 100;
 

@@ -12,8 +12,7 @@ namespace Chronik.Broker.Operations;
 /// <param name="LogStartOffset">The first offset that can be read.</param>
 /// <param name="HighWatermark">The offset after the last record that can be read.</param>
 /// <param name="SizeBytes">Bytes of its segments on this node.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LedPartition(
+internal sealed record LedPartition(
     TopicPartition Name,
     PartitionId Group,
     IReadOnlyList<NodeId> Replicas,

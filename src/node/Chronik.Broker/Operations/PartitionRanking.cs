@@ -2,8 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Broker.Operations;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PartitionOrder
+internal enum PartitionOrder
 {
     /// <summary>First partitions with replicas out of sync, then those with a large lag, then by name.</summary>
     Trouble,
@@ -18,12 +17,10 @@ public enum PartitionOrder
 /// <param name="OutOfSync">Number of replicas that are not in sync.</param>
 /// <param name="LagMax">Lag of the slowest follower, in records.</param>
 /// <param name="SizeBytes">Bytes of its segments.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RankedPartition(PartitionId Group, TopicPartition Name, int OutOfSync, long LagMax, long SizeBytes);
+internal readonly record struct RankedPartition(PartitionId Group, TopicPartition Name, int OutOfSync, long LagMax, long SizeBytes);
 
 /// <summary>Picks the first of many partitions without sorting all of them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PartitionRanking
+internal static class PartitionRanking
 {
     /// <summary>A smaller lag is normal, in records.</summary>
     public const long OrdinaryLag = 1_000;

@@ -12,8 +12,7 @@ namespace Chronik.Broker.Operations;
 /// Decides the open transactions of a node's replicas when the node takes over. The replicas of <c>__transaction_state</c> say which ones
 /// are committed; the others are aborted.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TransactionVerdicts
+internal static class TransactionVerdicts
 {
     /// <param name="storage">The node's storage, before its replicas start. Reopen it before they do.</param>
     /// <param name="isPartition">True for a topic's partition.</param>

@@ -2,8 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Broker.Partitions;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IFetchWaiter
+internal interface IFetchWaiter
 {
     /// <summary>
     /// Called when the high watermark has passed the offset, or when the partition changed in some other way. It runs on any thread and
@@ -15,8 +14,7 @@ public interface IFetchWaiter
 /// <summary>
 /// The readers that wait for a partition's high watermark. Thread-safe. Each <see cref="Add"/> wakes its waiter at most once.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FetchWaiters
+internal sealed class FetchWaiters
 {
     private readonly object _gate = new();
     private List<Waiting>? _waiting;

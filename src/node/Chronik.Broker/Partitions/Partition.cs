@@ -11,8 +11,7 @@ namespace Chronik.Broker.Partitions;
 /// The handle of a replica on this node: its published view, its waiting readers and its actor. Thread-safe. The handle stays valid after
 /// the replica has gone; its view then serves nothing.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Partition
+internal sealed class Partition
 {
     private readonly Lock _readsLock = new();
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);

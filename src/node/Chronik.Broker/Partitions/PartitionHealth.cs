@@ -4,8 +4,7 @@ using Chronik.Model;
 namespace Chronik.Broker.Partitions;
 
 /// <summary>The worst problem of a partition. The most serious one comes last.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PartitionProblem
+internal enum PartitionProblem
 {
     /// <summary>All replicas are in sync.</summary>
     None,
@@ -25,8 +24,7 @@ public enum PartitionProblem
 /// <summary>The health of a partition, as far as this node knows.</summary>
 /// <param name="OutOfSync">The replicas that are out of sync. Replicas that a move is adding do not count.</param>
 /// <param name="Why">The problem in words; null if there is none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionHealth(PartitionProblem Problem, IReadOnlyList<NodeId> OutOfSync, string? Why)
+internal sealed record PartitionHealth(PartitionProblem Problem, IReadOnlyList<NodeId> OutOfSync, string? Why)
 {
     internal const string NoLeader =
         "no leader is known: an election is under way, or its replicas cannot reach each other or lost their data";

@@ -13,8 +13,7 @@ namespace Chronik.Broker.Partitions;
 /// <param name="Replicas">The nodes that hold the partition, the preferred leader first.</param>
 /// <param name="Isr">The in-sync replicas that the leader reported; without a known leader, those recorded in the metadata.</param>
 /// <param name="Offline">The replicas on brokers that are not live.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionLocation(
+internal sealed record PartitionLocation(
     NodeId Leader, LeaderEpoch Epoch, IReadOnlyList<NodeId> Replicas, IReadOnlyList<NodeId> Isr, IReadOnlyList<NodeId> Offline);
 
 /// <summary>

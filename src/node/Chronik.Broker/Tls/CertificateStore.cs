@@ -13,8 +13,7 @@ namespace Chronik.Broker.Tls;
 /// The files are read again every few seconds. That also works where Kubernetes replaces a symbolic link, and where no events of the
 /// file system arrive. A change counts once two readings agree, so that no half-written file is used.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CertificateStore : IDisposable
+internal sealed class CertificateStore : IDisposable
 {
     private const int NoticeDays = 30;
     private const int AlarmDays = 7;

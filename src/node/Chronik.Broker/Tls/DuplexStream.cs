@@ -1,8 +1,7 @@
 namespace Chronik.Broker.Tls;
 
 /// <summary>One stream that reads from a stream and writes to another. TLS needs both directions in one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DuplexStream(Stream input, Stream output) : Stream
+internal sealed class DuplexStream(Stream input, Stream output) : Stream
 {
     public override bool CanRead => true;
 

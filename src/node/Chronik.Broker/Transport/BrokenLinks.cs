@@ -6,8 +6,7 @@ namespace Chronik.Broker.Transport;
 /// For tests: cuts the links from this actor system to other nodes. Open connections end, and new ones fail as if the network were cut.
 /// Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BrokenLinks : IExtension
+internal sealed class BrokenLinks : IExtension
 {
     private readonly HashSet<string> _nodes = new(StringComparer.Ordinal); // As HOST:PORT. Also the lock.
 

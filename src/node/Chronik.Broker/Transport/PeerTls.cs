@@ -30,8 +30,7 @@ public enum PeerTlsMode
 /// <param name="mode">When TLS is used.</param>
 /// <param name="certificates">This node's certificate, and the authorities that sign the nodes' certificates.</param>
 /// <param name="settings">Must demand client certificates.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerTls(PeerTlsMode mode, CertificateStore certificates, TlsSettings settings) : Setup
+internal sealed class PeerTls(PeerTlsMode mode, CertificateStore certificates, TlsSettings settings) : Setup
 {
     /// <summary>The first byte of a TLS handshake. A greeting begins with a letter instead.</summary>
     private const byte Handshake = 0x16;

@@ -8,8 +8,7 @@ namespace Chronik.Gateway.Access;
 /// Decides whether a client may do something, by the ACLs that this node has applied. A changed ACL counts from the next check on.
 /// Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class AccessControl(AccessSettings settings, IBrokerNode node, AuditLog audit)
+internal class AccessControl(AccessSettings settings, IBrokerNode node, AuditLog audit)
 {
     private readonly Authorizer _authorizer = new([.. settings.SuperUsers, InProcess.Principal], settings.AllowsUnprotected);
     private readonly bool _onlyLogs = settings.Mode == AccessMode.Log;

@@ -12,8 +12,7 @@ namespace Chronik.Gateway.Access;
 /// Clients repeat what fails, so the same refusal is logged once a minute. Clients can also invent any number of resource
 /// names, so the number of refusals that are logged in a minute is limited too.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class AuditLog(ILogger log, TimeProvider time)
+internal sealed partial class AuditLog(ILogger log, TimeProvider time)
 {
     /// <summary>The category of its lines.</summary>
     public const string Category = "Chronik.Audit";

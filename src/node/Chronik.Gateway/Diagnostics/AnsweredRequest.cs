@@ -7,6 +7,5 @@ namespace Chronik.Gateway;
 /// <param name="ClientId">Empty when the client sent none.</param>
 /// <param name="Response">Valid during the call only; null when the request has no response.</param>
 /// <param name="CloseReason">Why the connection is closed instead of answered; null when it stays open.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AnsweredRequest(
+internal readonly record struct AnsweredRequest(
     ApiKey Api, short Version, string ClientId, IResponseMessage? Response, string? CloseReason);

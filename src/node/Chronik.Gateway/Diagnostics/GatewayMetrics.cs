@@ -11,8 +11,7 @@ using Chronik.Security;
 namespace Chronik.Gateway;
 
 /// <summary>The metrics of a node's Kafka ports: requests, bytes, connections, errors and quotas.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GatewayMetrics : IDisposable
+internal sealed class GatewayMetrics : IDisposable
 {
     public const string MeterName = "Chronik.Gateway";
 

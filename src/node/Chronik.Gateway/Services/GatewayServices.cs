@@ -16,8 +16,7 @@ using Microsoft.Extensions.Logging;
 namespace Chronik.Gateway;
 
 /// <summary>Shared by all connections of a node. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GatewayServices
+internal sealed class GatewayServices
 {
     private long _lastConnectionId;
 

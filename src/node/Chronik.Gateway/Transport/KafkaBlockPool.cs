@@ -12,8 +12,7 @@ namespace Chronik.Gateway.Network;
 /// A connection keeps its block while it waits, for example for request memory. So the large blocks are few. When all are in use, further
 /// connections get small ones, which <see cref="ConnectionLimits"/> counts as their own memory.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KafkaBlockPoolFactory : IMemoryPoolFactory<byte>
+internal sealed class KafkaBlockPoolFactory : IMemoryPoolFactory<byte>
 {
     public const int BlockBytes = 64 << 10;
 

@@ -6,8 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Chronik.Gateway;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KafkaKestrelExtensions
+internal static class KafkaKestrelExtensions
 {
     // A pipe stops its writer once so many bytes wait in it. So a connection that waits holds about one block in each direction.
     private const int PipeBytes = 1 << 10;

@@ -8,8 +8,7 @@ namespace Chronik.Gateway.Tls;
 /// <summary>Puts TLS around connections from this node to Kafka ports of other brokers.</summary>
 /// <param name="certificates">The certificate that this node shows, and the authorities that it trusts.</param>
 /// <param name="settings">Those of the listener on which brokers forward requests.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TlsClient(CertificateStore certificates, TlsSettings settings)
+internal sealed class TlsClient(CertificateStore certificates, TlsSettings settings)
 {
     /// <summary>Performs the TLS handshake on an open connection.</summary>
     /// <param name="socket">The connection.</param>

@@ -20,8 +20,7 @@ namespace Chronik.Gateway.Tls;
 /// <param name="settings">The port's settings.</param>
 /// <param name="protocol">The value of security.protocol in Kafka clients; null: browsers connect here.</param>
 /// <param name="log">Gets the reason when a handshake fails.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TlsPort(CertificateStore certificates, TlsSettings settings, string? protocol, ILogger log)
+internal sealed class TlsPort(CertificateStore certificates, TlsSettings settings, string? protocol, ILogger log)
 {
     private const int BufferBytes = 32 << 10; // Two TLS records.
 

@@ -6,8 +6,7 @@ namespace Chronik.Gateway.Tls;
 
 /// <summary>A connection's TLS state. It is a feature of the connection.</summary>
 /// <param name="client">The client's certificate, which was checked; null if it has none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TlsSession(X509Certificate2? client) : ITlsConnectionFeature
+internal sealed class TlsSession(X509Certificate2? client) : ITlsConnectionFeature
 {
     /// <inheritdoc/>
     public X509Certificate2? ClientCertificate { get; set; } = client;

@@ -1,8 +1,7 @@
 namespace Chronik.ObjectStore.Testing;
 
 /// <summary>A fault in one call of a <see cref="MemoryStore"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum StoreFault
+internal enum StoreFault
 {
     None,
     Throttled, // The call is refused and has no effect (503 SlowDown).
@@ -11,8 +10,7 @@ public enum StoreFault
 }
 
 /// <summary>A store in memory that fails when a test wants it to.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryStore : IObjectStore
+internal sealed class MemoryStore : IObjectStore
 {
     private readonly SortedDictionary<string, byte[]> _objects = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DateTimeOffset> _written = [];

@@ -50,7 +50,7 @@ public sealed class ImportOlderSourceTests(ImportFixture import) : IClassFixture
     [Theory]
     [InlineData(ApiKey.Fetch, 4)]
     [InlineData(ApiKey.ListOffsets, 1)]
-    public async Task Plan_and_run_fail_at_once_if_no_record_could_be_copied(ApiKey api, short newest)
+    internal async Task Plan_and_run_fail_at_once_if_no_record_could_be_copied(ApiKey api, short newest)
     {
         string topic = $"lacks-{api}";
         await import.Source.OutputAsync($"topic create {topic}");

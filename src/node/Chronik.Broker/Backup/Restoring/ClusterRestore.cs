@@ -39,8 +39,7 @@ internal sealed record RestoreResult(RestorePlan Plan, IReadOnlyList<string> Not
 /// A trial is a restore with --from. The clusters that have owned a store are numbered, and each has an owner object there. To take the
 /// store is to write the next owner object, which also holds the restore's plan (<c>Restores</c>).
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterRestore
+internal sealed class ClusterRestore
 {
     internal const string NoStore = "this node has no object store: set chronik.remote.store";
 

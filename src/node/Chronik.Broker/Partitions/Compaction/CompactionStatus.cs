@@ -76,6 +76,5 @@ internal sealed class CompactionStatus : IDisposable
 /// <summary>The state of a node's compaction.</summary>
 /// <param name="DirtyBytes">Bytes that were written since their logs were last compacted.</param>
 /// <param name="DirtyLogs">Logs that have such bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CompactionReport(
+internal sealed record CompactionReport(
     long DirtyBytes, int DirtyLogs, TopicPartition? Running, TopicPartition? Last, DateTimeOffset? LastEnd);
