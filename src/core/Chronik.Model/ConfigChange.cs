@@ -1,4 +1,4 @@
-namespace Chronik.Metadata; // Released in that assembly, which forwards these types.
+namespace Chronik.Metadata; // In this project, because the client needs these types, but not the metadata.
 
 /// <summary>The values are Kafka's.</summary>
 internal enum ConfigResourceKind : byte

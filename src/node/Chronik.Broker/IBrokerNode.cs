@@ -1,11 +1,11 @@
 using Akka.Actor;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Fitness;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Groups;
 using Chronik.Metadata;
 using Chronik.Model;

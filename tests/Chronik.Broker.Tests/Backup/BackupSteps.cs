@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
 using System.Text;
 using Akka.Actor;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;

@@ -1,6 +1,6 @@
 using System.Text;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;

@@ -1,4 +1,4 @@
-using Chronik.Broker.Remote;
+using Chronik.Broker.Backup;
 using Chronik.ObjectStore;
 using Chronik.ObjectStore.Testing;
 using Xunit;

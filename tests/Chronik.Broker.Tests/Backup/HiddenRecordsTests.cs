@@ -1,6 +1,5 @@
 using Chronik.Broker.Backup;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.ObjectStore.Testing;

@@ -1,6 +1,6 @@
 using Chronik.Broker.Backup;
+using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Storage.Testing;

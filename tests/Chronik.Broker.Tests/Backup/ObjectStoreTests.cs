@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Akka.Actor;
+using Chronik.Broker.Backup;
+using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;

@@ -1,6 +1,6 @@
 using Akka.Actor;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.ObjectStore.Testing;
 using Xunit;
 using static Chronik.Broker.Tests.BackupSteps;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Akka.Event;
+using Chronik.Broker.Backup;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore.Tests;

@@ -1,7 +1,7 @@
 using Akka.Event;
+using Chronik.Broker.Backup;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Gateway.Queues;
 using Chronik.Model;
 using Chronik.ObjectStore;

@@ -100,7 +100,7 @@ public sealed partial class LayeringTests
     /// <summary>The folders of Chronik.Client, by the same rule.</summary>
     private static readonly string[] ClientFolders =
     [
-        "Text", "Forwarded", "Connections", "Settings", "Topics", "Groups", "Fetching", "Diagnostics", "Records", "Producing", "Keys",
+        "Text", "Shared", "Connections", "Settings", "Topics", "Groups", "Fetching", "Diagnostics", "Records", "Producing", "Keys",
         "Queues", "Broadcasts", "Registration",
     ];
 

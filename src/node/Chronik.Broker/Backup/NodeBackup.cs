@@ -1,6 +1,5 @@
 using System.Globalization;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;

@@ -5,8 +5,7 @@ using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Replication;
 
-// The namespace differs from the folder, because this public type was released in it.
-namespace Chronik.Broker.Remote;
+namespace Chronik.Broker.Backup;
 
 /// <summary>
 /// Reads records that this node's replicas no longer keep from the object store, for clients, on threads of its own. It downloads parts

@@ -1,4 +1,3 @@
-using Chronik.Broker.Remote;
 using Chronik.Model;
 
 namespace Chronik.Broker.ObjectStore;

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;

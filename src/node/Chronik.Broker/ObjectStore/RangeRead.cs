@@ -1,8 +1,7 @@
 using Chronik.Model;
 using Chronik.ObjectStore;
 
-// The namespace differs from the folder, because this public type was released in it.
-namespace Chronik.Broker.Remote;
+namespace Chronik.Broker.ObjectStore;
 
 /// <summary>The result of reading an object, or a part of it.</summary>
 /// <param name="Content">The records; null when it could not be read.</param>

@@ -1,6 +1,5 @@
 using Akka.Event;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Model;
 using Chronik.ObjectStore;
 

@@ -1,6 +1,5 @@
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Protocol;

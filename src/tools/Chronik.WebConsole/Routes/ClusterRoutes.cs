@@ -5,7 +5,6 @@ using Chronik.Admin;
 using Chronik.Broker;
 using Chronik.Broker.Backup;
 using Chronik.Broker.Controller;
-using Chronik.Broker.Remote;
 using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Model;

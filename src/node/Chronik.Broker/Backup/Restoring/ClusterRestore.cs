@@ -1,4 +1,3 @@
-using Chronik.Broker.Backup;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Threads;
@@ -6,8 +5,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 
-// The namespace differs from the folder, because the public ClusterRestore was released in it.
-namespace Chronik.Broker.Remote;
+namespace Chronik.Broker.Backup;
 
 /// <param name="IsDry">True to change nothing, and only return the plan.</param>
 /// <param name="IsForced">True to take the store even if its cluster still runs.</param>

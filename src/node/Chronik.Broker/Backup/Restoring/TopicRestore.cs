@@ -1,5 +1,4 @@
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
