@@ -99,7 +99,7 @@ internal static class RecordsApi
                 ? throw new JsonException($"the field '{unknown}' is unknown; there are: {string.Join(", ", RecordJson.Fields)}")
                 : RecordJson.Read(body);
         }
-        catch (JsonException e)
+        catch (Exception e) when (e is JsonException or InvalidOperationException) // The latter for half a character in a name.
         {
             throw ApiException.BadRequest($"the body is not a record: {e.Message}");
         }
