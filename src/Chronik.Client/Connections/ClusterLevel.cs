@@ -40,9 +40,8 @@ internal sealed record ClusterLevel(string Feature, int Level, int Newest)
     }
 
     /// <param name="isDry">True to let the cluster only check the change.</param>
-    /// <returns>What the operator should know about the change; null for nothing.</returns>
     /// <exception cref="ClientException">The cluster refuses.</exception>
-    public async Task<string?> RaiseAsync(KafkaCluster cluster, short level, bool isDry)
+    public async Task RaiseAsync(KafkaCluster cluster, short level, bool isDry)
     {
         UpdateFeaturesResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(new UpdateFeaturesRequest
         {
@@ -53,7 +52,6 @@ internal sealed record ClusterLevel(string Feature, int Level, int Newest)
         Refusal.ThrowIfError($"level {level}", answer.ErrorCode, answer.ErrorMessage);
         foreach (UpdateFeaturesResponse.UpdatableFeatureResult result in answer.Results)
             Refusal.ThrowIfError($"level {level}", result.ErrorCode, result.ErrorMessage);
-        return Feature == FeatureLevel.Name ? answer.Results.FirstOrDefault()?.ErrorMessage : null;
     }
 
     // Kafka refuses the request without a name and a version.

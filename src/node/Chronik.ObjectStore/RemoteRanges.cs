@@ -56,10 +56,6 @@ internal static class RemoteRanges
     /// <summary>How many of the offsets between two others the ranges have.</summary>
     internal static long CountOffsets(IEnumerable<RemoteRange> ranges, long from, long to) => ranges.Sum(range => Overlap(range, from, to));
 
-    /// <summary>Where the ranges after the last gap begin.</summary>
-    internal static KafkaOffset StartWithoutGap(IReadOnlyList<RemoteRange> chosen) =>
-        chosen.Where((range, i) => i == 0 || chosen[i - 1].Next < range.First).LastOrDefault().First;
-
     /// <summary>About how many records the ranges have between two offsets, without the offsets that recoveries have skipped.</summary>
     /// <remarks>A recovery skips a multiple of <c>RecoveryGaps.Offsets</c>, so the remainder leaves the skipped offsets out.</remarks>
     internal static long CountRecords(IEnumerable<RemoteRange> chosen, KafkaOffset from, KafkaOffset to) =>

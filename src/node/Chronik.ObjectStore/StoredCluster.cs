@@ -118,9 +118,6 @@ internal static class StoredJson
 {
     internal const int Format = 1;
 
-    /// <summary>Since level 6. Older programs must refuse such a store: they would restore objects that wait for their deletion.</summary>
-    internal const int FormatWithSettings = 2;
-
     /// <summary>Since level 7. The last field is a checksum.</summary>
     internal const int FormatWithChecksum = 3;
 

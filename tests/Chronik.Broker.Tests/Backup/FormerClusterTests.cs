@@ -101,7 +101,7 @@ public sealed class FormerClusterTests
         (_, Partition lost) = await RunFirstClusterAsync();
         (string lateKey, byte[] late) = TakeLastObject(lost);
         RestorePlan plan = RestorePlan.Make(_store, owner: 1, default);
-        new StoredOwner { Format = StoredJson.FormatWithSettings, ClusterId = "second", Restores = plan }.TryWrite(_store, 2, default);
+        new StoredOwner { Format = 2, ClusterId = "second", Restores = plan }.TryWrite(_store, 2, default);
         _store.TryCreate(lateKey, late, default);
 
         await using NodeFixture third = await RestoreFromAsync(_store);

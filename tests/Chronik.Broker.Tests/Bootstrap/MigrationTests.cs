@@ -4,6 +4,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Storage;
 using Chronik.Storage.Testing;
+using Xunit;
 
 namespace Chronik.Broker.Tests;
 

@@ -1,5 +1,6 @@
 using Chronik.EndToEnd.Tests.Clusters.Processes;
 using Chronik.EndToEnd.Tests.Clusters.Wire;
+using Chronik.EndToEnd.Tests.Recovery;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Xunit.Abstractions;

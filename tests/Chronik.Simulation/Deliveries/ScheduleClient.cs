@@ -115,7 +115,7 @@ internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorklo
     {
         (NodeServices node, Group group, byte[] batch) = (leader.Node.Services!, leader.Group, sim.Builder.Build());
         MetadataImage image = node.Context.Metadata.Image;
-        if (!image.TopicsById.TryGetValue(group.Id.Topic, out TopicImage? topic) || !ScheduleConfigs.SharesIds(image, topic)) return false;
+        if (!image.TopicsById.TryGetValue(group.Id.Topic, out TopicImage? topic) || !ScheduleConfigs.SharesIds(topic)) return false;
         if (IdWrite.Of(node.Schedules, topic, group.Id.Partition, leader.View.Config, new(batch)) is not { } write) return false;
         List<Action> checks = [.. SiblingsOf(group, topic.Partitions.Length).Select(other => other.ExpectCancellation(id))];
         node.Tasks.Run(async () =>

@@ -61,10 +61,10 @@ internal sealed class Importers : IWorkload
         if (IsFinished) return;
         for (int importer = 0; importer < _ends.Length; importer++) Send(importer);
         if (!_mayFinish) return;
-        _sim.AtLeader(0, _random, controller => controller.Commands.Submit(Finish()));
+        _sim.AtLeader(0, _random, controller => controller.Commands.Submit(FinishCommand()));
     }
 
-    private IncrementalAlterConfigs Finish()
+    private IncrementalAlterConfigs FinishCommand()
     {
         List<ConfigChange> changes =
             [new(ImportConfigs.Source, ConfigOperation.Delete, null), new(ImportConfigs.Ends, ConfigOperation.Set, $"{_source.End}")];

@@ -8,7 +8,7 @@ namespace Chronik.Gateway.Access;
 /// A dead letter includes the original record only while its <see cref="LetterAuthor"/> may read that record. So a client cannot set or
 /// remove the author itself. A client that no ACL can limit is not recorded.
 /// </remarks>
-internal sealed class LetterSigning(AccessControl control, MetadataImage image, Client client)
+internal sealed class LetterSigning(AccessControl control, Client client)
 {
     public ConfigAlteration Sign(ConfigAlteration alteration)
     {

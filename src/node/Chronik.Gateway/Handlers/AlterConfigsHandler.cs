@@ -18,7 +18,7 @@ internal sealed class AlterConfigsHandler(GatewayServices services)
 
     protected override async ValueTask<AlterConfigsResponse> HandleAsync(AlterConfigsRequest body, Request request)
     {
-        LetterSigning signing = new(Services.Access, Services.Node.Metadata, request.Connection.Client);
+        LetterSigning signing = new(Services.Access, request.Connection.Client);
         AlterConfigs command = new([.. body.Resources.Select(Read).Select(signing.Sign)], body.ValidateOnly);
         IReadOnlyList<ItemResult> results = await Services.Node.SubmitAsync(command, Services.Limits.AdminTimeout).ConfigureAwait(false);
         AlterConfigsResponse response = new();

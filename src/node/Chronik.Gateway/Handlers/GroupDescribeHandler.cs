@@ -7,8 +7,8 @@ using Chronik.Protocol;
 namespace Chronik.Gateway.Handlers;
 
 /// <summary>Describes groups of one kind. Each comes from its own coordinator, and only if the client may see all its topics.</summary>
-internal abstract class GroupDescribeHandler<TRequest, TResponse, TGroup>(GatewayServices services, ApiKey key, int level)
-    : GroupHandler<TRequest, TResponse>(services, key, level)
+internal abstract class GroupDescribeHandler<TRequest, TResponse, TGroup>(GatewayServices services, ApiKey key)
+    : GroupHandler<TRequest, TResponse>(services, key)
     where TRequest : class, IRequestMessage<TResponse>, IMessage<TRequest>
     where TResponse : class, IResponseMessage, new()
 {

@@ -19,7 +19,7 @@ internal sealed class IncrementalAlterConfigsHandler(GatewayServices services)
     protected override async ValueTask<IncrementalAlterConfigsResponse> HandleAsync(IncrementalAlterConfigsRequest body, Request request)
     {
         // Signing records this client as the author of each change to a group's dead-letter settings.
-        LetterSigning signing = new(Services.Access, Services.Node.Metadata, request.Connection.Client);
+        LetterSigning signing = new(Services.Access, request.Connection.Client);
         IncrementalAlterConfigs command = new([.. body.Resources.Select(Read).Select(signing.Sign)], body.ValidateOnly);
         IReadOnlyList<ItemResult> results = await Services.Node.SubmitAsync(command, Services.Limits.AdminTimeout).ConfigureAwait(false);
         IncrementalAlterConfigsResponse response = new();

@@ -12,7 +12,7 @@ namespace Chronik.Gateway.Handlers;
 /// <remarks>
 /// The level is the only feature that can be changed. It can never be lowered, because older brokers cannot read data of a
 /// higher level. Either all updates are applied or none. The first error is the error of the response. Before version 2, each
-/// feature's result repeats that error, or on success has the controller's message about the new level.
+/// feature's result repeats that error.
 /// </remarks>
 internal sealed class UpdateFeaturesHandler(GatewayServices services)
     : ApiHandler<UpdateFeaturesRequest, UpdateFeaturesResponse>(services, ApiKey.UpdateFeatures)

@@ -20,7 +20,7 @@ internal static class ClusterProtocolCommands
             if (level is null && session.Get(dry)) throw new CommandException("--dry-run needs the new level", ExitCodes.Usage);
             ClusterLevel now = await ClusterLevel.ReadAsync(session.Cluster);
             // A dry run always comes first, so that the user is not asked to confirm an impossible level.
-            if (level is not null && await now.RaiseAsync(session.Cluster, level.Value, isDry: true) is { } note) session.PrintNote(note);
+            if (level is not null) await now.RaiseAsync(session.Cluster, level.Value, isDry: true);
             if (session.Get(dry))
             {
                 session.PrintSuccess($"level {level} is possible; nothing has changed");
