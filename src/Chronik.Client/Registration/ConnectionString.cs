@@ -20,16 +20,18 @@ internal static class ConnectionString
         // The parser drops a key without a value. An unset variable in "Tls=$TLS" must not turn TLS off.
         if (!pairs.ContainsKey(nameof(options.Tls)) && text.Split(';').Any(IsEmptyTls)) pairs[nameof(options.Tls)] = "";
         OptionTable table = OptionTable.Of(options);
-        bool followsPassword = false;
+
+        // The parser drops empty and repeated keys, so only the text tells what follows the password.
+        int passwordAt = text.IndexOf(nameof(options.Password), StringComparison.OrdinalIgnoreCase);
         foreach (string key in pairs.Keys)
         {
             string value = (string)pairs[key];
             bool isPassword = key.Equals(nameof(options.Password), StringComparison.OrdinalIgnoreCase);
             bool lacksSemicolon = !isPassword && table.Keys.Any(other => value.Contains($"{other}=", StringComparison.OrdinalIgnoreCase));
+            bool followsPassword = passwordAt >= 0 && text.LastIndexOf(key, StringComparison.OrdinalIgnoreCase) > passwordAt;
             bool mayBeSecret = !key.All(IsInKeys) || (followsPassword && table.KeyLike(key) is null);
             if (lacksSemicolon || mayBeSecret) throw new ChronikStartException(Malformed);
             table.Set(key, value, $"The connection string's {key}");
-            followsPassword = isPassword;
         }
 
         return options;
