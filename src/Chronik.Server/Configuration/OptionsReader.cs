@@ -5,7 +5,6 @@ using Akka.Configuration;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Tls;
 using Chronik.Broker.Transport;
-using Chronik.Client;
 using Chronik.Gateway;
 using Chronik.Gateway.Access;
 using Chronik.Groups;

@@ -31,7 +31,8 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
             NodeRequest.Self => new NodeAnswer { Self = await SelfAsync(request.Newest ?? Samples.Count).ConfigureAwait(false) },
             NodeRequest.Heard => new NodeAnswer { Heard = clusterSamples.ExportSamples() },
             NodeRequest.Partitions => new NodeAnswer { Partitions = Partitions(request, most) },
-            NodeRequest.Groups => new NodeAnswer { Groups = await console.View.OwnGroups.AnswerAsync(request).ConfigureAwait(false) },
+            NodeRequest.Groups =>
+                new NodeAnswer { Groups = await console.View.OwnGroups.AnswerAsync(request.After ?? "").ConfigureAwait(false) },
             NodeRequest.Logs => new NodeAnswer
             {
                 Logs = await Task.Run(() => ClusterLogs.OfNode(_node, request.Topics, request.After ?? "")).ConfigureAwait(false),

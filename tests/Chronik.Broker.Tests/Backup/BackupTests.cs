@@ -1,4 +1,3 @@
-using System.Text;
 using Chronik.Broker.Backup;
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;

@@ -314,7 +314,9 @@ public sealed class FoundersTests : IAsyncLifetime
     private static async Task AgreesToBothAsync(
         BootstrapNode node, NodeInfo former, MetadataVoter[] formerVoters, NodeInfo latter, MetadataVoter[] latterVoters)
     {
-        Assert.IsType<Accepted>(await ProposeAsync(node, new Propose(former, "former", formerVoters) { Round = 1 }));
+        MetadataVoter[] participants = [.. formerVoters.Union([Voter(node)])];
+        Propose first = new(former, "former", formerVoters) { Round = 1, Participants = participants };
+        Assert.IsType<Accepted>(await ProposeAsync(node, first));
         Lose(node, former);
         Assert.IsType<Accepted>(await ProposeAsync(node, new Propose(latter, "latter", latterVoters) { Round = 2 }));
     }

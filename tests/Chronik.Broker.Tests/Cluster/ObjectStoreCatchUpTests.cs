@@ -4,7 +4,6 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.ObjectStore.Testing;
-using Chronik.Replication;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 

@@ -1,10 +1,7 @@
 using System.Buffers.Binary;
 using Akka.Actor;
-using Chronik.Broker.Controller;
 using Chronik.Broker.Liveness;
-using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
-using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Raft;

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
 using Chronik.Model;
+using Chronik.Protocol;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Raft;
 using Chronik.Replication;
@@ -102,17 +103,23 @@ public sealed class SnapshotInstallTests
         for (int i = 0; i < through; i++)
             producers.Apply(new ProducerBatch(1, 0, i, i, node.Context.NowMs), new KafkaOffset(i), new KafkaOffset(i + 1));
         EpochHistory epochs = EpochHistory.Empty.With(First.ToLeaderEpoch(), KafkaOffset.Zero);
-        Tell(SnapshotPart.Offer, []);
-        Tell(SnapshotPart.Batches, [.. Enumerable.Range(0, through).SelectMany(Batch)]);
-        Tell(SnapshotPart.State, ReplicaState.Write(new Membership([Self, Leader, new NodeId(3)]), epochs, producers, StateParts.Empty));
+        byte[] manifest = new SnapshotManifest(node.Storage.Identity.ClusterId, KafkaOffset.Zero, []).Write();
+        byte[] batches = [.. Enumerable.Range(0, through).SelectMany(Batch)];
+        byte[] state = ReplicaState.Write(new Membership([Self, Leader, new NodeId(3)]), epochs, producers, StateParts.Empty);
+        Tell(SnapshotPart.Offer, [], 0, []);
+        Tell(SnapshotPart.Manifest, manifest, 0, manifest);
+        Tell(SnapshotPart.Batches, batches, 0, batches);
+        Tell(SnapshotPart.State, state, through, [.. batches, .. state]);
 
-        void Tell(SnapshotPart part, byte[] bytes) => partition.Replica.Tell(
+        void Tell(SnapshotPart part, byte[] bytes, long offset, byte[] summed) => partition.Replica.Tell(
             new PeerSnapshot(new SnapshotMessage
             {
                 Group = _partitionId,
                 Part = part,
                 From = new NodeId(3), // The former leader.
                 Transfer = 1,
+                Offset = new KafkaOffset(offset),
+                Checksum = Crc32C.Compute(summed),
                 Point = new SnapshotPoint(new LogIndex(through), First, new KafkaOffset(through), KafkaOffset.Zero),
                 Payload = bytes.Length > 0 ? node.Buffers.Copy(bytes) : BufferSlice.Empty,
             }),

@@ -29,6 +29,7 @@ public sealed class ControllerTests : IAsyncLifetime
     private readonly ConcurrentQueue<Exception> _failures = new();
     private readonly Channel<ReportDamage> _damage = Channel.CreateUnbounded<ReportDamage>();
     private readonly PartitionLog _log;
+    private KafkaOffset _committed = KafkaOffset.Zero;
 
     public ControllerTests() => _log = _node.Storage.OpenLog(PartitionId.Metadata, LogOptions.Default);
 
@@ -43,6 +44,7 @@ public sealed class ControllerTests : IAsyncLifetime
     [Fact]
     public async Task A_replaced_metadata_log_is_followed()
     {
+        RecordLevel();
         IActorRef controller = await StartAsync(TimeSpan.FromHours(1));
         Host(View() with { Failure = "damaged" });
         CommandRefused refused = Assert.IsType<CommandRefused>(await controller.Ask<object>(Allocate, Eventually.Timeout));
@@ -98,6 +100,7 @@ public sealed class ControllerTests : IAsyncLifetime
     [Fact]
     public async Task An_answer_to_an_earlier_append_is_ignored()
     {
+        RecordLevel();
         IActorRef controller = await StartAsync(TimeSpan.FromHours(1));
         Host(View() with { IsLeader = true });
         AppendRequest first = await NextAsync();
@@ -120,6 +123,14 @@ public sealed class ControllerTests : IAsyncLifetime
         Assert.False(_appends.Reader.TryRead(out _));
         first.Answer(Done with { Error = KafkaError.NotLeaderOrFollower });
         (await NextAsync()).Answer(Done);
+    }
+
+    /// <summary>A controller decides nothing until its log has a level.</summary>
+    private void RecordLevel()
+    {
+        byte[] batch = new RecordBatchBuilder().Add(0, null, MetadataRecordCodec.ToBytes(new LevelChanged(FeatureLevel.Oldest))).Build();
+        _log.Append([new BufferPool().Copy(batch)]);
+        _committed = new KafkaOffset(1);
     }
 
     private async Task<IActorRef> StartAsync(TimeSpan lookInterval)
@@ -157,8 +168,8 @@ public sealed class ControllerTests : IAsyncLifetime
         Leader = NodeId.None,
         Epoch = new LeaderEpoch(epoch),
         LogStartOffset = KafkaOffset.Zero,
-        HighWatermark = KafkaOffset.Zero,
-        LogEndOffset = KafkaOffset.Zero,
+        HighWatermark = _committed,
+        LogEndOffset = _committed,
         Log = _log,
         Epochs = EpochHistory.Empty,
         Config = ReplicaCluster.Config(minInsyncReplicas: 1),

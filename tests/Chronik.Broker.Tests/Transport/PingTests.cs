@@ -1,6 +1,3 @@
-using System.Buffers.Binary;
-using System.Runtime.InteropServices;
-using Chronik.Broker.Transport;
 using Xunit;
 
 namespace Chronik.Broker.Tests.Transport;
@@ -8,9 +5,6 @@ namespace Chronik.Broker.Tests.Transport;
 /// <summary>The pings between the hubs of idle nodes: they give leases, and show which nodes are lost.</summary>
 public sealed class PingTests
 {
-    private static readonly int FirstRecord = FrameFormat.HeaderBytes;
-    private static readonly int Content = FirstRecord + FrameFormat.RecordHeaderBytes;
-
     [Theory]
     [InlineData(3)]
     [InlineData(12)]

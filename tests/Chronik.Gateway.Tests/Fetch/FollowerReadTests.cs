@@ -1,7 +1,6 @@
 using Chronik.Broker.Fitness;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Forwarding;
-using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Replication;

@@ -3,7 +3,6 @@ using Akka.Event;
 using Chronik.Broker.Backup;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
-using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore.Tests;
 using Chronik.Protocol;

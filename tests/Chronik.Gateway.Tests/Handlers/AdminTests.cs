@@ -148,7 +148,7 @@ public sealed class AdminTests
     }
 
     [Fact]
-    public async Task Every_idempotent_producer_gets_its_own_id_and_a_transactional_one_is_refused()
+    public async Task Every_idempotent_producer_gets_its_own_id()
     {
         await using GatewayHost host = await GatewayHost.StartAsync();
         using KafkaClient client = await host.ConnectAsync();
@@ -159,12 +159,6 @@ public sealed class AdminTests
             Assert.Equal((0, 0), (response.ErrorCode, response.ProducerEpoch));
             Assert.True(ids.Add(response.ProducerId));
         }
-
-        InitProducerIdResponse refused =
-            await client.CallAsync(new InitProducerIdRequest { TransactionalId = "tx", TransactionTimeoutMs = 1_000 }, 4);
-        Assert.Equal(((short)KafkaError.TransactionalIdAuthorizationFailed, -1L), (refused.ErrorCode, refused.ProducerId));
-        FindCoordinatorResponse none = await client.CallAsync(new FindCoordinatorRequest { Key = "tx", KeyType = 1 }, 3);
-        Assert.Equal(((short)KafkaError.TransactionalIdAuthorizationFailed, -1), (none.ErrorCode, none.NodeId));
     }
 
     [Fact]

@@ -57,9 +57,6 @@ public sealed class ProduceTests
         Assert.Equal(KafkaError.UnknownTopicOrPartition, await SendAsync(client, KafkaClient.Produce(TopicNames.ClusterMetadata, batch)));
         Assert.Equal(
             KafkaError.MessageTooLarge, await SendAsync(client, KafkaClient.Produce("t", KafkaClient.Batch(new string('x', 600)))));
-        ProduceRequest transactional = KafkaClient.Produce("t", batch);
-        transactional.TransactionalId = "tx";
-        Assert.Equal(KafkaError.InvalidTxnState, await SendAsync(client, transactional));
         byte[] inTransaction =
             new RecordBatchBuilder { IsTransactional = true, ProducerId = 1, ProducerEpoch = 0, BaseSequence = 0 }.Add(1, null, [1]).Build(
                 );

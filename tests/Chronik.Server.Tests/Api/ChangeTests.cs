@@ -68,7 +68,7 @@ public sealed class ChangeTests(ConsoleBroker broker)
             [
                 (HttpStatusCode.BadRequest, "DELETE", $"{Topic}?dryrun=true", null, "dryrun is not a parameter"),
                 (HttpStatusCode.BadRequest, "DELETE", $"{Topic}?dry-run", null, "true or false"),
-                (HttpStatusCode.BadRequest, "POST", $"{Topic}/records", new { key = "k", value = "w", dryRun = true }, "'dryRun' is unknown"),
+                (HttpStatusCode.BadRequest, "POST", $"{Topic}/records", new { value = "w", dryRun = true }, "'dryRun' is unknown"),
                 (HttpStatusCode.BadRequest, "POST", "topics", new { name = "a b" }, "a topic's name"),
                 (HttpStatusCode.BadRequest, "POST", "topics", new { name = "new", partition = 3 }, "'partition'"),
                 (HttpStatusCode.BadRequest, "POST", "topics", new { partitions = 3 }, "name"),

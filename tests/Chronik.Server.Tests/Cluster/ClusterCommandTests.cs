@@ -10,6 +10,8 @@ namespace Chronik.Server.Tests;
 /// <summary>The command line of <c>chronik cluster</c>: what it sends to a node, and what it prints.</summary>
 public sealed class ClusterCommandTests : IAsyncLifetime
 {
+    private const string Failures = "GET /api/v1/failures";
+
     private const string Status = """
         {"clusterId":"c1","level":4,"answeredBy":1,"controller":1,"problem":null,
          "quorum":{"leader":1,"epoch":3,"members":[{"node":1,"isVoter":true,"lag":0},{"node":2,"isVoter":false,"lag":7}]},
@@ -80,6 +82,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
             {
                 _ when isStarting => """{"ok":false,"error":null,"message":"the node is starting"}""",
                 "GET /cluster/status" => WithAddress(_status),
+                Failures => """{"blocked":[],"letters":[],"more":0,"isIncomplete":false}""",
                 "GET /cluster/status?topic=t" => _statusOfTopic,
                 "POST /cluster/balance?dry-run=true" => Plan,
                 _ when asked.Contains("/restore", StringComparison.Ordinal) => Restore,
@@ -141,7 +144,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     {
         (int code, string printed, string errors) = await RunAsync(command);
         Assert.Equal((0, ""), (code, errors));
-        Assert.Equal(request, Assert.Single(_requests));
+        Assert.Equal(request, Assert.Single(_requests, asked => asked != Failures));
         if (output is not null) Assert.Equal(WithAddress(output), printed);
     }
 
@@ -204,18 +207,16 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("drain 2", false)]
-    [InlineData("remove 2", false)]
-    [InlineData("restore", false)]
-    [InlineData("remove 2", true)]
+    [InlineData("drain 2")]
+    [InlineData("remove 2")]
+    [InlineData("restore")]
     [Trait("Tier", "2")]
     [Trait("Systems", "All")]
-    public async Task The_status_of_a_starting_node_does_not_mean_done(string command, bool isOlderVersion)
+    public async Task The_status_of_a_starting_node_does_not_mean_done(string command)
     {
         JsonNode status = JsonNode.Parse(Status)!;
         status["nodes"]!.AsArray().RemoveAt(1);
-        if (isOlderVersion) status["nodes"] = new JsonArray();
-        else status["isStarting"] = true;
+        status["isStarting"] = true;
         _status = status.ToJsonString();
         (int code, string output, _) = await FollowAsync("cluster", $"{command} --timeout 0.1");
         Assert.Equal(3, code);

@@ -1,4 +1,3 @@
-using Chronik.Client;
 using Chronik.Server.Configuration.Hocon;
 
 namespace Chronik.Server.Tests;

@@ -24,7 +24,11 @@ public sealed class PermissionTests(RestBroker broker)
         string[] closed = ["PUT /config", "PUT /config/:.dev:", "PUT /mode/S?force=true", "POST /subjects/:.dev:S/versions"];
         List<int> statuses = [];
         foreach (string line in lines.Concat(closed))
-            statuses.Add((await broker.SendAsAsync(user, line.Replace("/S", $"/{subject}").Replace(":S", $":{subject}"), Body)).Status);
+        {
+            string named = line.Replace("/S", $"/{subject}").Replace(":S", $":{subject}");
+            statuses.Add((await broker.SendAsAsync(user, named, BodyFor(line, Body))).Status);
+        }
+
         Assert.Equal($"{expected} 403 403 403 403", string.Join(' ', statuses));
         Assert.Contains($"User:admin from 127.0.0.1 registered version 1 of the subject {subject}", broker.Node.Log);
         Assert.Contains($"refused: User:{user} from 127.0.0.1 may not", broker.Node.Log);
@@ -43,7 +47,8 @@ public sealed class PermissionTests(RestBroker broker)
             $"GET /schemas/ids/{id}", $"GET /schemas/ids/{id}?subject=own-key", "GET /subjects/own-key/versions/1",
             "DELETE /subjects/own-key", "POST /subjects/own-value/versions", "POST /compatibility/subjects/own-value/versions",
         ];
-        foreach (string line in lines) Assert.Equal("40301", (await broker.SendAsAsync("owner", line, referrer))["error_code"]);
+        foreach (string line in lines)
+            Assert.Equal("40301", (await broker.SendAsAsync("owner", line, BodyFor(line, referrer)))["error_code"]);
         Assert.Equal("[]", (await broker.SendAsAsync("owner", "GET /schemas")).Text);
 
         await broker.SendAsAsync("owner", "POST /subjects/own-value/versions", secret);
@@ -102,4 +107,6 @@ public sealed class PermissionTests(RestBroker broker)
         using HttpResponseMessage answer = await console.Http.PostAsync("topics", body);
         Assert.Equal(HttpStatusCode.Forbidden, answer.StatusCode);
     }
+
+    private static object? BodyFor(string line, object body) => line.StartsWith("DELETE", StringComparison.Ordinal) ? null : body;
 }

@@ -1,5 +1,4 @@
 using System.Text;
-using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.World;

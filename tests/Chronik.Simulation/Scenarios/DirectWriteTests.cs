@@ -1,4 +1,3 @@
-using Chronik.Model;
 using Chronik.Storage;
 using Xunit;
 

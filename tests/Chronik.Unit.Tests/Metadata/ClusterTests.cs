@@ -20,9 +20,11 @@ public sealed class ClusterTests
     public void A_cluster_created_by_three_nodes_has_three_replicas_by_default()
     {
         Assert.Empty(BrokerConfigs.AtFounding(2));
-        World world = new(3);
+        World world = new(1);
         World.Granted(world.Create("before"));
         Assert.Equal(1, world.Image.Topics["before"].ReplicationFactor);
+        world.Register(1);
+        world.Register(2);
 
         MetadataImage image = BrokerConfigs.AtFounding(3).Aggregate(world.Image, (before, record) => before.Apply(record));
         image = image.ToRecords().Aggregate(MetadataImage.Empty, (before, record) => before.Apply(record));

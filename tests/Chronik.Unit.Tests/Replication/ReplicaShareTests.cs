@@ -6,8 +6,6 @@ namespace Chronik.Replication.Tests;
 /// <summary>Share groups on a replica.</summary>
 public sealed class ReplicaShareTests : ReplicaRig
 {
-    private static readonly ShareChange Begun = new(ShareChangeKind.Start, "g") { Epoch = new LeaderEpoch(1), Start = KafkaOffset.Zero };
-
     [Fact]
     public void A_full_account_refuses_only_new_groups_and_its_data_still_opens()
     {

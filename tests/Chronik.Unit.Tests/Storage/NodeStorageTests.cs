@@ -48,22 +48,8 @@ public class NodeStorageTests
         Same(new NodeIdentity("c", new NodeId(1), directory, voters), formed.Identity);
     }
 
-    [Fact]
-    public void An_old_directory_without_an_id_gets_one()
-    {
-        MemoryDisk disk = new();
-        Make.Open(disk).Dispose();
-        using (IDiskFile file = disk.Open("/data/chronik.properties", DiskOpen.Replace))
-            file.Write(Encoding.UTF8.GetBytes("format.version=1\ncluster.id=old\nnode.id=1\n"), 0);
-        NodeIdentity first;
-        using (NodeStorage storage = Make.Open(disk)) first = storage.Identity;
-        Same(new NodeIdentity("old", new NodeId(1), first.DirectoryId, [new MetadataVoter(new NodeId(1), first.DirectoryId)]), first);
-        Assert.NotEqual(Guid.Empty, first.DirectoryId);
-        using NodeStorage again = Make.Open(disk);
-        Same(first, again.Identity);
-    }
-
     [Theory]
+    [InlineData("cluster.id=c", "lacks directory.id")]
     [InlineData("directory.id=7\ncluster.id=c\nmetadata.voters=1:7", "directory.id = 7")]
     [InlineData("directory.id=01234567-89ab-cdef-0123-456789abcdef\ncluster.id=c", "lacks metadata.voters")]
     [InlineData("directory.id=01234567-89ab-cdef-0123-456789abcdef\ncluster.id=c\nmetadata.voters=1", "metadata.voters = 1,")]

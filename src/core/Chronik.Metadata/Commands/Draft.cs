@@ -1,5 +1,3 @@
-using Chronik.Model;
-
 namespace Chronik.Metadata;
 
 /// <summary>The metadata image while a command is decided: it includes the records so far.</summary>

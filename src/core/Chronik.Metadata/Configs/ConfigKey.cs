@@ -1,5 +1,3 @@
-using Chronik.Model;
-
 namespace Chronik.Metadata;
 
 /// <summary>The numbers are Kafka's.</summary>

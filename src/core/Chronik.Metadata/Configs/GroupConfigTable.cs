@@ -1,4 +1,3 @@
-using Chronik.Model;
 using static Chronik.Metadata.ConfigValues;
 
 namespace Chronik.Metadata;

@@ -1,5 +1,3 @@
-using Chronik.Model;
-
 namespace Chronik.Metadata;
 
 /// <summary>A change of <see cref="SecurityImage"/>.</summary>

@@ -240,11 +240,8 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
             return;
         }
 
-        Guid proposer = withdrawn.Directory;
-        if (proposer == Guid.Empty && Address.TryParse(withdrawn.Address, out Address address)
-            && knownNodes.Find(address) is { } node) proposer = node.Introduction?.Directory ?? Guid.Empty;
         List<FoundingPromise> remaining =
-            [.. Promises.Where(promise => promise.ClusterId != withdrawn.ClusterId || promise.Proposer != proposer)];
+            [.. Promises.Where(promise => promise.ClusterId != withdrawn.ClusterId || promise.Proposer != withdrawn.Directory)];
         if (remaining.Count < Promises.Count) TrySavePromises(remaining);
     }
 
@@ -290,7 +287,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
     public void OnNodeIntroduced(NodeInfo facts)
     {
         if (_proposed is null) return;
-        bool hasNewDirectory = _proposed.Message.Participants!.Any(voter => voter.Id == facts.Id && voter.Directory != facts.Directory);
+        bool hasNewDirectory = _proposed.Message.Participants.Any(voter => voter.Id == facts.Id && voter.Directory != facts.Directory);
         if (hasNewDirectory) WithdrawOwnProposal();
     }
 

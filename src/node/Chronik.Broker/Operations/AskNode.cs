@@ -4,7 +4,6 @@ using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
-using Chronik.Metadata;
 using Chronik.Model;
 
 namespace Chronik.Broker.Operations;

@@ -1,4 +1,3 @@
-using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
 

@@ -1,7 +1,6 @@
 using Akka.Event;
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;
-using Chronik.Model;
 using Chronik.Schemas;
 
 namespace Chronik.Broker.Schemas;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Chronik.Broker.Fitness;
 using Chronik.Broker.Liveness;
 using Chronik.Model;
 

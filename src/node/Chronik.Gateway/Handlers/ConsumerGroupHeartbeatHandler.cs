@@ -2,7 +2,6 @@ using Chronik.Gateway.Access;
 using Chronik.Gateway.Network;
 using Chronik.Groups;
 using Chronik.Metadata;
-using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 using Chronik.Security;

@@ -1,6 +1,5 @@
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
-using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 

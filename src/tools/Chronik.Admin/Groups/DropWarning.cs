@@ -1,4 +1,3 @@
-using Chronik.Client;
 using Chronik.Metadata;
 
 namespace Chronik.Admin;

@@ -1,5 +1,3 @@
-using Chronik.Client;
-
 namespace Chronik.Admin;
 
 /// <summary>The problems of schedules and queues.</summary>

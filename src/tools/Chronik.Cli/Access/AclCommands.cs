@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Chronik.Admin;
-using Chronik.Client;
 using Chronik.Metadata;
 using Chronik.Security;
 

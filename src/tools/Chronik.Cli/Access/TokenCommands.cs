@@ -1,7 +1,6 @@
 using System.Buffers.Text;
 using System.CommandLine;
 using Chronik.Admin;
-using Chronik.Client;
 
 namespace Chronik.Cli;
 

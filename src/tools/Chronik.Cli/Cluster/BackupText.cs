@@ -1,6 +1,5 @@
 using System.Globalization;
 using Chronik.Admin;
-using Chronik.Client;
 using Chronik.Metadata;
 
 namespace Chronik.Cli;

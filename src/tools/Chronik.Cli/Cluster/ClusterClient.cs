@@ -51,7 +51,7 @@ internal sealed class ClusterClient : IDisposable
         HttpMethod.Get, topic is null ? "/cluster/status" : $"/cluster/status?topic={Uri.EscapeDataString(topic)}",
         ClusterJson.Default.ClusterStatus, stop, left < RequestTimeout ? left : null);
 
-    /// <summary>An incomplete report if the node refuses, as one of an older version does.</summary>
+    /// <summary>An incomplete report if the node refuses or fails.</summary>
     public async Task<FailureReport> FailuresAsync(CancellationToken stop)
     {
         try
@@ -149,7 +149,7 @@ internal sealed class ClusterClient : IDisposable
     {
         string? message = MessageOf(body);
         string text = body.Trim().ReplaceLineEndings(" ");
-        // An older node sends an empty error 500, and a proxy sends a page of its own.
+        // A proxy sends a page of its own, or nothing.
         string other = $"{Address}{path} answers with status {(int)status}"
             + (text.Length > 0 ? $": {text}" : ", and names no cause. Its log may say why.");
         return status switch

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Chronik.Admin;
 using Chronik.Metadata;
-using Chronik.Model;
 
 namespace Chronik.Cli;
 

@@ -225,8 +225,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
                 ClusterStatus status = await client.StatusAsync(stop, left, topic);
                 lastAnswerAt = TimeProvider.System.GetTimestamp();
                 // A starting node's status lacks brokers and partitions, which would look like finished work.
-                bool isStarting = status.IsStarting || status.Nodes.Count == 0;
-                if (isStarting) throw new NodeUnavailableException(status.Problem ?? "the node is starting");
+                if (status.IsStarting) throw new NodeUnavailableException(status.Problem ?? "the node is starting");
                 last = status;
                 return step(status);
             }

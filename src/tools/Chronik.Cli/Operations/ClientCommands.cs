@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using Chronik.Admin;
-using Chronik.Client;
 
 namespace Chronik.Cli;
 

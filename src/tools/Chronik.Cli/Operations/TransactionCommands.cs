@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Chronik.Admin;
-using Chronik.Client;
 
 namespace Chronik.Cli;
 

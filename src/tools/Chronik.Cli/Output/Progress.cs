@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Chronik.Client;
 
 namespace Chronik.Cli;
 

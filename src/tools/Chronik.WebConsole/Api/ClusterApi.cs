@@ -1,4 +1,3 @@
-using Chronik.Client;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Model;

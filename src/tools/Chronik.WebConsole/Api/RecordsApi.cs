@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text.Json;
 using Chronik.Admin;
 using Chronik.Client;
-using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.Messages;

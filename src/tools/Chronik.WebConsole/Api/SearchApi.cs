@@ -3,7 +3,6 @@ using System.IO.Pipelines;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Chronik.Admin;
-using Chronik.Client;
 using Chronik.Metadata;
 
 namespace Chronik.WebConsole;

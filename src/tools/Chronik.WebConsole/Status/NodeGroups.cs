@@ -46,25 +46,21 @@ internal sealed class NodeGroups
 
     public void Forget() => _all.Forget();
 
-    /// <summary>As many groups as fit into one answer. Nodes of older versions ask with a filter, and only for the first groups.</summary>
-    public async Task<GroupList> AnswerAsync(NodeRequest request)
+    /// <summary>The groups after a name, as many as fit into one answer.</summary>
+    public async Task<GroupList> AnswerAsync(string after)
     {
         GroupList all = await AllAsync().ConfigureAwait(false);
-        List<GroupReport> matching = [.. all.Groups.Where(group => group.Id.Contains(request.Filter, StringComparison.OrdinalIgnoreCase))];
         List<GroupReport> page = [];
         long bytes = 0;
-        IEnumerable<GroupReport> requested = request.After is { } after
-            ? matching.Where(one => after.Length == 0 || string.CompareOrdinal(one.Id, after) > 0)
-            : matching.Take(Math.Min(request.Most, NodeAnswer.RowsMax));
-        foreach (GroupReport group in requested)
+        foreach (GroupReport group in all.Groups.Where(one => after.Length == 0 || string.CompareOrdinal(one.Id, after) > 0))
         {
             bytes += GroupBytes + (EscapeBytes * group.Id.Length) + group.Topics!.Sum(BytesOf) + (group.Storm is null ? 0 : StormBytes);
             if (bytes > NodeAnswer.BytesMax && page.Count > 0)
-                return all with { Total = matching.Count, Groups = page, Next = page[^1].Id };
+                return all with { Total = all.Groups.Count, Groups = page, Next = page[^1].Id };
             page.Add(group);
         }
 
-        return all with { Total = matching.Count, Groups = page };
+        return all with { Total = all.Groups.Count, Groups = page };
     }
 
     // The name counts twice, because it may also appear in the group's worst partition.

@@ -1,6 +1,4 @@
 using System.Text;
-using Chronik.Admin;
-using Chronik.Client;
 using Confluent.Kafka;
 
 namespace Chronik.Cli.Tests;

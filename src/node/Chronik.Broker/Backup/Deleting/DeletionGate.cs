@@ -1,5 +1,4 @@
 using Chronik.Broker.Partitions;
-using Chronik.Model;
 using Chronik.Replication;
 
 namespace Chronik.Broker.Backup;

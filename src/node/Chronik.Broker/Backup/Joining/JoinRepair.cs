@@ -1,4 +1,3 @@
-using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Replication;

@@ -1,5 +1,4 @@
 using Chronik.Broker.Partitions;
-using Chronik.Model;
 
 namespace Chronik.Broker.Backup;
 

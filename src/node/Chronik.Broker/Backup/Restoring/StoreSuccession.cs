@@ -1,5 +1,4 @@
 using Chronik.Broker.Partitions;
-using Chronik.Model;
 using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Backup;

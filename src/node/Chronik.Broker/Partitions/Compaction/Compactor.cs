@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Event;
 using Chronik.Metadata;
 using Chronik.Model;
-using Chronik.Replication;
 using Chronik.Storage;
 
 namespace Chronik.Broker.Partitions;

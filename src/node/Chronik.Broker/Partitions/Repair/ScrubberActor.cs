@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Pattern;
 using Chronik.Model;
-using Chronik.Replication;
 using Chronik.Storage;
 
 namespace Chronik.Broker.Partitions;

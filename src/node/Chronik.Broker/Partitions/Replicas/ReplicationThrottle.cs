@@ -1,6 +1,5 @@
 using Chronik.Metadata;
 using Chronik.Model;
-using Chronik.Replication;
 
 namespace Chronik.Broker.Partitions;
 

@@ -1,5 +1,3 @@
-using Chronik.Client;
-
 namespace Chronik.Admin;
 
 /// <summary>How far the import of one topic is.</summary>

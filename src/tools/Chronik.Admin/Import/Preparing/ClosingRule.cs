@@ -1,4 +1,3 @@
-using Chronik.Client;
 using Chronik.Metadata;
 using Chronik.Protocol.Messages;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Chronik.Admin;
-using Chronik.Client;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
 

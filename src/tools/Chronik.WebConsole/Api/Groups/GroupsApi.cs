@@ -1,5 +1,4 @@
 using Chronik.Admin;
-using Chronik.Client;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Model;

@@ -4,7 +4,6 @@ using Chronik.Broker.Schemas;
 using Chronik.Gateway.Access;
 using Chronik.Http;
 using Chronik.Metadata;
-using Chronik.Model;
 using Chronik.Schemas;
 
 namespace Chronik.WebConsole;

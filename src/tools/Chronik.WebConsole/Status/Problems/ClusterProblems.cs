@@ -1,5 +1,4 @@
 using Chronik.Admin;
-using Chronik.Client;
 using Chronik.Metadata;
 using static Chronik.Admin.Problem;
 

@@ -1,6 +1,5 @@
 using Chronik.Admin;
 using Chronik.Broker;
-using Chronik.Client;
 using Chronik.Metadata;
 
 namespace Chronik.WebConsole;

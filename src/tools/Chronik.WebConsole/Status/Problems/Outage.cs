@@ -1,5 +1,4 @@
 using Chronik.Admin;
-using Chronik.Client;
 using static Chronik.Admin.Problem;
 
 namespace Chronik.WebConsole;
