@@ -43,16 +43,11 @@ internal sealed class RequestLimits
             throw new RegistryException(RegistryErrors.BadRequest, $"The body is cut off, or took more than {Timeout.TotalSeconds} s.");
         }
 
-        if (body.Length == 0) throw new RegistryException(StatusCodes.Status422UnprocessableEntity, "The request needs a JSON body.");
-        body.Position = 0;
-        try
-        {
-            return JsonFields.ParseObject(Encoding.UTF8.GetBytes(TextInput.Read(body)));
-        }
-        catch (FormatException e)
-        {
-            throw new RegistryException(RegistryErrors.BadRequest, $"The body cannot be read: {e.Message}.");
-        }
+        ReadOnlySpan<byte> bytes = body.GetBuffer().AsSpan(0, (int)body.Length);
+        if (bytes.IsEmpty) throw new RegistryException(StatusCodes.Status422UnprocessableEntity, "The request needs a JSON body.");
+
+        // The body stays bytes: as text, it would need several times the memory that this class limits.
+        return JsonFields.ParseObject(bytes.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes);
     }
 
     /// <summary>

@@ -60,7 +60,7 @@ internal sealed class BootstrapWorld : IAsyncDisposable
             GreetInterval = TimeSpan.FromMilliseconds(20),
             SilenceTimeout = SilenceTimeout,
             Stored = new ClusterMembers(KafkaOffset.Unknown, [.. StoredBrokers.Select(MemberOf)]),
-            LastLive = [.. StoredBrokers.Except(Standbys).Select(broker => new NodeId(broker))],
+            LastLive = [.. StoredBrokers.DefaultIfEmpty(id).Except(Standbys).Select(broker => new NodeId(broker))],
             IsLed = () => HaveControllers,
         };
         IActorRef partitions = _system.ActorOf(Props.Create(() => new Sink(node)));

@@ -68,6 +68,15 @@ public sealed class MigrationTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_sole_founder_without_metadata_listens_for_the_nodes_that_joined_later()
+    {
+        (_world.StoredBrokers, _world.SilenceTimeout) = ([], 2 * Eventually.Timeout);
+        BootstrapNode founder = StartOld(1);
+        await Eventually.TrueAsync(() => !founder.Progress.IsEmpty);
+        Assert.Equal(OldLevel, founder.Storage.Identity.Level);
+    }
+
+    [Fact]
     public void Without_metadata_the_founders_count_and_none_of_them_migrates_alone()
     {
         NodeIdentity identity = StartOld(1).Storage.Identity;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.IO.Pipelines;
 using System.Text;
 
 namespace Chronik.Cli.Tests;
@@ -19,20 +20,38 @@ public sealed class ProduceTests(BrokerFixture chronik) : IClassFixture<BrokerFi
     public async Task Text_with_a_mark_may_be_in_any_encoding_of_Unicode(string name)
     {
         // Longer than the buffers, so that they end within lines and within characters.
-        string text = string.Concat(Enumerable.Repeat($"{Cities}{string.Concat(Enumerable.Repeat("🙂", 500))}.\r\n", 300));
+        string text = string.Concat(Enumerable.Repeat($"{Cities}{string.Concat(Enumerable.Repeat("🙂", 500))}\uFFFD\r\n", 300));
         Assert.Equal(text.Replace("\r", ""), await ProduceAsync("", Encoding.GetEncoding(name).GetBytes($"\uFEFF{text}")));
     }
 
     [Theory]
-    [InlineData("efbbbf610a62fc630a")] // Latin-1 behind the mark of UTF-8.
-    [InlineData("fffe61000a0000d862000a00")] // Half of a surrogate pair.
-    [InlineData("fffe61000a00620063")] // Ends within a character.
-    public async Task Text_that_breaks_its_mark_is_refused_from_that_line_on(string hex)
+    [InlineData("fffe61000a0000d862000a00", 0)] // Half of a surrogate pair.
+    [InlineData("fffe61000a00620063", 1)] // Ends within a character.
+    public async Task Text_that_breaks_its_mark_is_refused(string hex, int written)
     {
-        Answer answer = await chronik.RunAsync($"produce {await CreateAsync()}", new MemoryStream(Convert.FromHexString(hex)));
-        Assert.EndsWith(
-            "line 2 is damaged, or in another encoding than its byte order mark. Records written: 1.\n", answer.Errors,
-            StringComparison.Ordinal);
+        string topic = await CreateAsync();
+        Answer answer = await chronik.RunAsync($"produce {topic}", new MemoryStream(Convert.FromHexString(hex)));
+        Assert.Contains($"line {written + 1} or one soon after it is damaged", answer.Errors, StringComparison.Ordinal);
+        Assert.Equal(written == 0 ? "" : "a\n", (await chronik.RunAsync($"consume {topic}")).Output);
+    }
+
+    [Theory]
+    [InlineData("ff fe 61 00 0a00", "610a")]
+    [InlineData("efbb bf61", "61")]
+    [InlineData("fffe 0000 61000000", "61")]
+    [InlineData("610a fffe6100", "610afffe6100")]
+    [InlineData("ef", "ef")]
+    public async Task Only_the_first_bytes_can_be_a_mark_however_they_arrive(string parts, string expected)
+    {
+        Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
+        MemoryStream read = new();
+        Task reading = ReadAsync();
+        foreach (string part in parts.Split(' ')) await pipe.Writer.WriteAsync(Convert.FromHexString(part));
+        await pipe.Writer.CompleteAsync();
+        await reading;
+        Assert.Equal(expected, Convert.ToHexStringLower(read.ToArray()));
+
+        async Task ReadAsync() => await (await TextInput.OpenAsUtf8Async(pipe.Reader.AsStream())).CopyToAsync(read);
     }
 
     [Theory]

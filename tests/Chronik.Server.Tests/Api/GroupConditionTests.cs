@@ -98,6 +98,6 @@ public sealed class GroupConditionTests(ConsoleBroker broker)
         UnreadRequest request = new(UnreadRecords.RequestSubject, [new(id, 0, 1), new(id, 7, 0)]);
         JsonElement answer =
             await UnreadRecords.AnswerAsync(Node, JsonSerializer.SerializeToElement(request, UnreadJson.Default.UnreadRequest));
-        Assert.Equal([1234, null], answer.Deserialize(UnreadJson.Default.UnreadAnswer)!.Unread!.Select(one => one?.Timestamp));
+        Assert.Equal([1234, null], answer.Deserialize(UnreadJson.Default.UnreadAnswer)!.Unread.Select(one => one?.Timestamp));
     }
 }

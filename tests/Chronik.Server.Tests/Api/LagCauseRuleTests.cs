@@ -88,7 +88,7 @@ public sealed class LagCauseRuleTests
         GroupReport sent = new GroupReport("g", "Stable", 1, 1, 1, null, 1, 1) { Storm = storm }.With([topic]);
         string json = JsonSerializer.Serialize(new NodeAnswer { Groups = new GroupList(1, [sent]) }, StatusJson.Default.NodeAnswer);
         GroupReport got = JsonSerializer.Deserialize(json, StatusJson.Default.NodeAnswer)!.Groups!.Groups[0];
-        Assert.Equal((storm, topic.Places[0], topic.Offline), (got.Storm, got.Topics![0].Places![0], got.Topics[0].Offline));
+        Assert.Equal((storm, topic.Places[0], topic.Offline), (got.Storm, got.Topics[0].Places![0], got.Topics[0].Offline));
     }
 
     private static LagVerdict Judge(LagPlace place, Hold? hold, string state = "Stable") =>

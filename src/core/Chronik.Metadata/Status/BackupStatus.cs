@@ -30,7 +30,7 @@ internal sealed record BackupStatus(string Store, double SecondsBehind, long Pen
     /// <summary>In the status of the controller: all partitions that it knows of. Otherwise 0.</summary>
     public int AllPartitions { get; init; }
 
-    /// <summary>What operators should know about the store; null from a node before level 7.</summary>
+    /// <summary>What operators should know about the store.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
     /// <summary>The time of the newest restore point; null without one, or while no controller has told it.</summary>

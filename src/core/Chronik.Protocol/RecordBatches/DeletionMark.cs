@@ -4,7 +4,7 @@ using System.Text;
 namespace Chronik.Protocol.RecordBatches;
 
 /// <summary>A record that erases its key's versions up to a number. It has the header with that number, no value and no version.</summary>
-/// <remarks>Below level 6, topics with versions refuse such a record. So no older record can be mistaken for a mark.</remarks>
+/// <remarks>Releases before level 6 refused such a record in topics with versions. So none is mistaken for a mark.</remarks>
 internal static class DeletionMark
 {
     public const string Name = "chronik.delete-to";

@@ -61,7 +61,10 @@ internal sealed class Migration(ClusterBootstrapSetup setup, KnownNodes knownNod
     {
         // There is no way back once a node has migrated.
         if (knownNodes.Introductions.Any(facts => facts.ClusterId == Identity.ClusterId && !facts.NeedsMigration)) return true;
-        bool haveAllAnswered = !setup.Stored.Brokers.Select(broker => broker.Id).Concat(setup.LastLive).Except(Present).Any();
+
+        // Without metadata, nobody knows how many nodes the cluster has.
+        List<NodeId> brokers = [.. setup.Stored.Brokers.Select(broker => broker.Id)];
+        bool haveAllAnswered = brokers.Count > 0 && !brokers.Concat(setup.LastLive).Except(Present).Any();
         return haveAllAnswered || (hasListened && 2 * Absent.Count < setup.LastLive.Count);
     }
 }

@@ -34,7 +34,7 @@ internal sealed record NodeDescribed(
     public IReadOnlyList<RestoreStatus>? Restores { get; init; }
 
     /// <summary>Its replicas that have no vote until a leader fills them, and know no leader.</summary>
-    public IReadOnlyList<UnfilledReplica>? Unfilled { get; init; }
+    public IReadOnlyList<UnfilledReplica> Unfilled { get; init; } = [];
 
     /// <summary>The partitions that it leads. Null unless they were asked for.</summary>
     public IReadOnlyList<PartitionSizes>? Sizes { get; init; }

@@ -13,6 +13,8 @@ internal sealed class RejectedPeerLog(ILoggingAdapter log)
     /// <param name="reason">Continues a sentence that begins with the peer's address.</param>
     public void Report(string node, string reason)
     {
-        if (_limiter.Allows((node[..Math.Max(0, node.LastIndexOf(':'))], reason))) log.Warning("The node at {0} {1}", node, reason);
+        // The quoted part is the peer's choice. It must not use up the lines of other peers.
+        (string, string) subject = (node[..Math.Max(0, node.LastIndexOf(':'))], reason.Split('"')[0]);
+        if (_limiter.Allows(subject)) log.Warning("The node at {0} {1}", node, reason);
     }
 }

@@ -25,7 +25,9 @@ internal sealed partial class LoginLog(ILogger log, TimeProvider time)
     /// <param name="reason">On one line, and without secrets.</param>
     public void Failed(Client client, string reason)
     {
-        if (_failures.Allows((client.Host, NameOrNumber().Replace(reason, "")))) LogFailed(log, client.Host, reason);
+        if (!_failures.Allows((client.Host, NameOrNumber().Replace(reason, "")), out long omitted)) return;
+        if (omitted > 0) LogOmitted(log, omitted);
+        LogFailed(log, client.Host, reason);
     }
 
     /// <summary>
@@ -40,4 +42,7 @@ internal sealed partial class LoginLog(ILogger log, TimeProvider time)
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "a client at {Host} could not log in: {Reason}")]
     private static partial void LogFailed(ILogger log, string host, string reason);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Count} more failed logins were not logged")]
+    private static partial void LogOmitted(ILogger log, long count);
 }

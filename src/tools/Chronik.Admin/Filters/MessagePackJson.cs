@@ -28,7 +28,9 @@ internal static class MessagePackJson
     {
         if (bytes.Length > InputBytesMax) return false;
         json.ResetWrittenCount();
-        MessagePackReader reader = new(bytes.ToArray());
+        using IMemoryOwner<byte> copy = MemoryPool<byte>.Shared.Rent(bytes.Length); // The reader takes no span.
+        bytes.CopyTo(copy.Memory.Span);
+        MessagePackReader reader = new(copy.Memory[..bytes.Length]);
         try
         {
             Write(ref reader, json, isKey: false);

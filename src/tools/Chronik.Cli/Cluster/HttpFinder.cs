@@ -17,7 +17,7 @@ internal static class HttpFinder
         ClientConnection broker = await cluster.AnyBrokerAsync();
         await RequireChronikAsync(broker);
         Uri listener = await HttpPortQuestion.AskAsync(broker)
-            ?? throw new CommandException($"{broker.Address} is too old to tell its HTTP port; name it with --http HOST:PORT");
+            ?? throw new CommandException($"{broker.Address} does not tell its HTTP port; name it with --http HOST:PORT");
         string? id = (await cluster.MetadataAsync([])).ClusterId;
         string address = AddressOf(listener, broker);
         ClusterClient client = new(address, security);

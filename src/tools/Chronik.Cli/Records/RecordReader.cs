@@ -19,25 +19,26 @@ internal abstract class RecordReader
     /// <exception cref="ClientException">The text contains something that is not a record. All records before it are written.</exception>
     public async Task ReadAsync(Stream input, Producer producer, Func<NewRecord, ValueTask> take, CancellationToken stop)
     {
-        // Latin-1 has one character for each byte, so input without a mark passes the reader and the encoder unchanged.
-        using StreamReader reader = new(input, Encoding.Latin1, detectEncodingFromByteOrderMarks: true, BufferBytes, leaveOpen: true);
-        char[] text = new char[BufferBytes];
+        // A terminal's stream ignores the token.
+        Stream text = await TextInput.OpenAsUtf8Async(input).WaitAsync(stop);
         ArrayBufferWriter<byte> unread = new();
-        Encoder utf8 = Encoding.UTF8.GetEncoder();
         for (bool isOver = false; !isOver;)
         {
-            // A terminal's stream blocks, and ignores the token. And ReadAsync would drop half a character at the end of the input.
-            int length = await Task.Run(() => reader.Read(text), stop).WaitAsync(stop);
-            isOver = length == 0;
-            int damageAt = Array.IndexOf(text, TextInput.Undecodable, 0, length);
-            Encoder encoder = reader.CurrentEncoding == Encoding.Latin1 ? Encoding.Latin1.GetEncoder() : utf8;
-            encoder.Convert(text.AsSpan(0, damageAt < 0 ? length : damageAt), unread, flush: isOver, out _, out _);
+            try
+            {
+                int length = await text.ReadAsync(unread.GetMemory(BufferBytes), stop).AsTask().WaitAsync(stop);
+                unread.Advance(length);
+                isOver = length == 0;
+            }
+            catch (DecoderFallbackException)
+            {
+                throw new ClientException($"line {Line} or one soon after it is damaged, or not in the encoding of the byte order mark");
+            }
 
             ReadOnlySequence<byte> rest = new(unread.WrittenMemory);
             ClientException? refusal = null;
             while (refusal is null && TryRead(ref rest, isOver, out NewRecord record, out refusal)) await take(record);
             if (rest.Length > producer.LargestRecord) refusal ??= producer.TooLarge($"line {Line}");
-            if (damageAt >= 0) refusal ??= new ClientException($"line {Line} is damaged, or in another encoding than its byte order mark");
             await producer.FlushAsync();
             if (refusal is not null) throw refusal;
             if (rest.Length == unread.WrittenCount) continue;

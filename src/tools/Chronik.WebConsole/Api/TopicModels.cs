@@ -22,7 +22,7 @@ internal sealed record TopicSummary(
     /// <summary>The offsets added each second since an earlier request; null for the first one, and if a leader did not answer.</summary>
     public double? RecordsPerSecond { get; init; }
 
-    /// <summary>Null if a leader did not answer or is too old, and without Describe on the cluster.</summary>
+    /// <summary>Null if a leader did not answer, and without Describe on the cluster.</summary>
     public TrafficRates? PerSecond { get; init; }
 }
 

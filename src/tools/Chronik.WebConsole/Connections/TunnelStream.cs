@@ -81,7 +81,7 @@ internal sealed class TunnelStream(ChronikNode node, NodeId peer, Security.Clien
         _isOpen = true;
         _unsent.SetLength(0);
         NodeReply reply = await AskAsync(piece).WaitAsync(stop);
-        return reply.Answer?.Relayed ?? throw new IOException(reply.Why ?? "its version is too old for the console");
+        return reply.Answer?.Relayed ?? throw new IOException(reply.Why ?? "its answer is empty");
     }
 
     private Task<NodeReply> AskAsync(TunnelPiece piece) =>

@@ -249,9 +249,8 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     }
 
     /// <summary>Restores the topics of another cluster from the object store. A dry run lists them.</summary>
-    private Task RestoreAsync(HttpContext context, bool isDry) => context.Request.Query.ContainsKey("from")
-        ? FailAsync(context, StatusCodes.Status400BadRequest, "from belongs to /cluster/restore/trial")
-        : AnswerRestoreAsync(context, new RestoreRequest(isDry, context.IsFlagSet("force")));
+    private Task RestoreAsync(HttpContext context, bool isDry) =>
+        AnswerRestoreAsync(context, new RestoreRequest(isDry, context.IsFlagSet("force")));
 
     /// <summary>Restores the topics of another cluster as a trial, which only reads the object store.</summary>
     private Task RestoreTrialAsync(HttpContext context, bool isDry) => context.Request.Query["from"] is [{ Length: > 0 } store]

@@ -45,7 +45,7 @@ internal sealed class ClusterGroups
         [
             .. snapshot.Groups.Where(group => query.Matches(group.Id) && sees(AclResourceType.Group, group.Id))
                 .Select(group => WithOnlyTopics(group, name => (topic is null || name == topic) && sees(AclResourceType.Topic, name)))
-                .Where(group => topic is null || group.Topics is { Count: > 0 }),
+                .Where(group => topic is null || group.Topics.Count > 0),
         ];
 
         // The snapshot is sorted by id, and these sorts keep that order.
@@ -104,7 +104,7 @@ internal sealed class ClusterGroups
 
     private static GroupReport WithOnlyTopics(GroupReport group, Func<string, bool> isShown)
     {
-        if (group.Topics is null || group.Topics.All(lag => isShown(lag.Topic))) return group;
+        if (group.Topics.All(lag => isShown(lag.Topic))) return group;
         return group.With([.. group.Topics.Where(lag => isShown(lag.Topic))]);
     }
 

@@ -26,7 +26,7 @@ internal sealed record GroupReport(
     public string? Kind { get; init; }
 
     /// <summary>The topics that the group reads.</summary>
-    public IReadOnlyList<TopicLag>? Topics { get; init; }
+    public IReadOnlyList<TopicLag> Topics { get; init; } = [];
 
     /// <summary>Null if unknown.</summary>
     public LagCondition? Condition { get; init; }
@@ -53,7 +53,7 @@ internal sealed record GroupReport(
     public FailureMarks? Failures { get; init; }
 
     public IEnumerable<DropWarning> DropWarnings(DateTimeOffset now) =>
-        (Topics ?? []).Select(topic => DropWarning.Of(Id, topic.Topic, topic.Jobs, now)).OfType<DropWarning>();
+        Topics.Select(topic => DropWarning.Of(Id, topic.Topic, topic.Jobs, now)).OfType<DropWarning>();
 
     /// <summary>The same group with these topics, and with the sums of their figures.</summary>
     public GroupReport With(IReadOnlyList<TopicLag> topics)

@@ -54,7 +54,7 @@ internal sealed class NodeGroups
         long bytes = 0;
         foreach (GroupReport group in all.Groups.Where(one => after.Length == 0 || string.CompareOrdinal(one.Id, after) > 0))
         {
-            bytes += GroupBytes + (EscapeBytes * group.Id.Length) + group.Topics!.Sum(BytesOf) + (group.Storm is null ? 0 : StormBytes);
+            bytes += GroupBytes + (EscapeBytes * group.Id.Length) + group.Topics.Sum(BytesOf) + (group.Storm is null ? 0 : StormBytes);
             if (bytes > NodeAnswer.BytesMax && page.Count > 0)
                 return all with { Total = all.Groups.Count, Groups = page, Next = page[^1].Id };
             page.Add(group);

@@ -204,7 +204,7 @@ internal sealed record PartitionRow
     /// <summary>The leader's report; null if the leader did not answer.</summary>
     public LedReport? Led { get; init; }
 
-    /// <summary>Null if the leader did not answer or is too old, and without Describe on the cluster.</summary>
+    /// <summary>Null if the leader did not answer, and without Describe on the cluster.</summary>
     public TrafficRates? PerSecond { get; init; }
 
     /// <summary>True if the partition gets far more bytes than the others of its topic.</summary>

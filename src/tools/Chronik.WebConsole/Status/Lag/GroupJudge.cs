@@ -52,7 +52,7 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
     /// <param name="sees">Whether the caller may describe a transactional id or the cluster.</param>
     public LagVerdict? VerdictOf(GroupReport group, Holds holds, Func<AclResourceType, string, bool> sees)
     {
-        IEnumerable<LagVerdict> offline = (group.Topics ?? []).Where(topic => topic.Offline?.ForMs >= LagRules.OfflineMs)
+        IEnumerable<LagVerdict> offline = group.Topics.Where(topic => topic.Offline?.ForMs >= LagRules.OfflineMs)
             .Select(topic => LagVerdict.OfOffline(topic.Topic, topic.Offline!));
         LagVerdict? worst = VerdictsOf(group, holds).Concat(offline)
             .MaxBy(verdict => (verdict.Condition, IsBeyondMembers(verdict), verdict.AgeMs ?? 0, verdict.Place.Lag));
@@ -76,12 +76,12 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
             Advice = verdict?.Advice,
             Command = verdict?.Command,
             BehindSeconds = group.Lag == 0 ? 0 : VerdictsOf(group, holds).Max(one => one.AgeMs) / 1000,
-            Topics = group.Topics?.Select(topic => topic with { Places = null, Offline = null }).ToList(),
+            Topics = [.. group.Topics.Select(topic => topic with { Places = null, Offline = null })],
         };
     }
 
     /// <summary>The group's lag in each of its topics, from the records that are loaded.</summary>
-    public IEnumerable<GroupLag> LagsOf(GroupReport group) => (group.Topics ?? []).Select(topic =>
+    public IEnumerable<GroupLag> LagsOf(GroupReport group) => group.Topics.Select(topic =>
     {
         if (topic.Lag == 0) return new GroupLag(group.Id, topic.Topic, Records: 0, AgeMs: 0, StalledMs: 0, topic.Jobs);
         (LagPlace Place, UnreadRecord? First)[] places =
@@ -100,7 +100,7 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
     }
 
     private static IEnumerable<(string Topic, LagPlace Place)> PlacesOf(GroupReport group) =>
-        (group.Topics ?? []).SelectMany(topic => topic.Places ?? [], (topic, place) => (topic.Topic, place));
+        group.Topics.SelectMany(topic => topic.Places ?? [], (topic, place) => (topic.Topic, place));
 
     private IEnumerable<LagVerdict> VerdictsOf(GroupReport group, Holds holds) => PlacesOf(group).Select(one =>
     {

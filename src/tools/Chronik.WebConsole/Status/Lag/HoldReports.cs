@@ -13,7 +13,7 @@ internal sealed record HoldsRequest(string About, IReadOnlyList<ReadPosition> Po
 /// <param name="Holders">For each position: the result of <see cref="UnreadRecords.HoldersOf"/>.</param>
 /// <param name="Throttled">The clients whose fetches a quota pauses on this node.</param>
 internal sealed record HoldsAnswer(
-    IReadOnlyList<long?>? Holders, IReadOnlyList<HoldingTransaction>? Transactions, IReadOnlyList<ClientName>? Throttled);
+    IReadOnlyList<long?> Holders, IReadOnlyList<HoldingTransaction> Transactions, IReadOnlyList<ClientName> Throttled);
 
 /// <summary>An open transaction at which a group waits.</summary>
 /// <param name="Id">The transactional id; null if no coordinator has named it, or if the caller may not see it.</param>

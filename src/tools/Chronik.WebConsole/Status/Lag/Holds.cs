@@ -34,8 +34,8 @@ internal sealed class Holds
         NodeId[] nodes = [.. node.Metadata.Brokers.Keys.Where(id => node.IsSelfOrReachable(id))];
         foreach ((NodeId id, HoldsAnswer answer) in await AskAsync(node, nodes, id => [.. byLeader[id]], []).ConfigureAwait(false))
         {
-            holds._throttled.UnionWith(answer.Throttled ?? []);
-            foreach ((ReadPosition position, long? holder) in byLeader[id].Zip(answer.Holders ?? []))
+            holds._throttled.UnionWith(answer.Throttled);
+            foreach ((ReadPosition position, long? holder) in byLeader[id].Zip(answer.Holders))
                 if (holder is not null) holds._holders[position] = holder.Value;
         }
 
@@ -43,7 +43,7 @@ internal sealed class Holds
         long[] producers = [.. holds._holders.Values.Where(holder => holder != UnreadRecords.NoHolder).Distinct().Take(ProducersMax)];
         if (producers.Length == 0) return holds;
         foreach ((_, HoldsAnswer answer) in await AskAsync(node, nodes, _ => [], producers).ConfigureAwait(false))
-            foreach (HoldingTransaction open in answer.Transactions ?? [])
+            foreach (HoldingTransaction open in answer.Transactions)
                 holds._transactions[open.ProducerId] = open;
         return holds;
     }
@@ -66,7 +66,7 @@ internal sealed class Holds
             HoldsRequest request = new(HoldReports.RequestSubject, positionsOf(id), producers);
             JsonElement json = JsonSerializer.SerializeToElement(request, HoldsJson.Default.HoldsRequest);
             (JsonElement? answer, _) = await node.AskAsync(id, json, RequestTimeout).ConfigureAwait(false);
-            return (id, answer?.Deserialize(HoldsJson.Default.HoldsAnswer) ?? new HoldsAnswer(null, null, null));
+            return (id, answer?.Deserialize(HoldsJson.Default.HoldsAnswer) ?? new HoldsAnswer([], [], []));
         }
     }
 }

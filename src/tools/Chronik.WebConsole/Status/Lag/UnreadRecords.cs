@@ -21,7 +21,7 @@ internal sealed record UnreadRecord(long? Timestamp, long End);
 internal sealed record UnreadRequest(string About, IReadOnlyList<ReadPosition> Positions);
 
 /// <param name="Unread">One for each position.</param>
-internal sealed record UnreadAnswer(IReadOnlyList<UnreadRecord?>? Unread);
+internal sealed record UnreadAnswer(IReadOnlyList<UnreadRecord?> Unread);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(UnreadRequest))]
