@@ -21,6 +21,14 @@ public sealed class OldSchedulesTests
     }
 
     [Fact]
+    public void A_schedule_with_one_partition_keeps_its_settings()
+    {
+        CreateAt(5, partitions: 1);
+        Assert.Null(Migrate());
+        Assert.DoesNotContain(ScheduleConfigs.IdScope, _world.Image.ConfigsOf(Later).Keys);
+    }
+
+    [Fact]
     public void A_schedule_of_level_6_goes_on_sharing_its_ids()
     {
         CreateAt(6);
@@ -60,12 +68,12 @@ public sealed class OldSchedulesTests
         Assert.Equal(hasSettings, SharesIds("later"));
     }
 
-    private void CreateAt(int level)
+    private void CreateAt(int level, int partitions = 3)
     {
         _world = new World(brokers: 0, level: level);
         _world.Apply([new BrokerRegistered(new NodeId(0), [new BrokerEndpoint("PLAINTEXT", "localhost", 9092)], null)]);
         Granted(_world.Create("due", 3));
-        Granted(_world.Create("later", 3, 1, (ScheduleConfigs.Target, "due")));
+        Granted(_world.Create("later", partitions, 1, (ScheduleConfigs.Target, "due")));
     }
 
     private string? Migrate()

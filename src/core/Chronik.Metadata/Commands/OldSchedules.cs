@@ -20,6 +20,7 @@ internal static class OldSchedules
         }
     }
 
+    // With one partition, an id already applies to the whole topic. The default keeps that, also when partitions are added.
     private static bool LacksScope(TopicImage topic) =>
-        ScheduleConfigs.TargetOf(topic.Configs) is not null && !topic.Configs.ContainsKey(ScheduleConfigs.IdScope);
+        ScheduleConfigs.SharesIds(topic) && !topic.Configs.ContainsKey(ScheduleConfigs.IdScope);
 }
