@@ -68,6 +68,15 @@ internal static class CommandLine
         text = string.Join(Environment.NewLine, [text, .. options.Warnings.Select(line => $"warning: {line}")]);
         if (SuperUsers.WhyNoneEver(options, new HostParts()) is { } lockedOut)
             text += $"{Environment.NewLine}warning: the start would fail: {lockedOut}";
+        try
+        {
+            if (File.Exists(options.AdminPasswordFile)) FirstAdmin.Credentials(options.AdminPasswordFile);
+        }
+        catch (IOException e)
+        {
+            text += $"{Environment.NewLine}warning: a new cluster would not start: {e.Message}";
+        }
+
         NodeEndpoints endpoints = new(options);
         text = string.Join(Environment.NewLine, [text, .. endpoints.Table, .. endpoints.Warnings.Select(line => $"warning: {line}")]);
         return null;

@@ -31,11 +31,22 @@ internal sealed record ClusterLevel(string Feature, int Level, int Newest)
     {
         string feature = await IsChronikAsync(await cluster.AnyBrokerAsync()) ? FeatureLevel.Name : KafkaFeature;
         List<ApiVersionsResponse> all = [];
-        foreach (int broker in await cluster.BrokerIdsAsync()) all.Add(await FeaturesAsync(await cluster.BrokerAsync(broker)));
+        foreach (int broker in await cluster.BrokerIdsAsync())
+        {
+            try
+            {
+                all.Add(await FeaturesAsync(await cluster.BrokerAsync(broker)));
+            }
+            catch (ConnectionLostException)
+            {
+                // A broker that has just stopped is still listed. The controller checks its levels before a change.
+            }
+        }
+
         int? level = all.SelectMany(one => one.FinalizedFeatures).Where(one => one.Name == feature).Max(one => (int?)one.MaxVersionLevel);
         int? newest = all.SelectMany(one => one.SupportedFeatures).Where(one => one.Name == feature).Min(one => (int?)one.MaxVersion);
         return level is null || newest is null
-            ? throw new ClientException($"the brokers name no {feature}")
+            ? throw new ClientException($"no broker that answers names {feature}")
             : new ClusterLevel(feature, level.Value, newest.Value);
     }
 

@@ -59,7 +59,7 @@ internal sealed class TlsReader(ListenerKeys keys, ConfigurationWarnings warning
         }
         catch (InvalidDataException e)
         {
-            throw new ChronikStartException($"{settings.Key}: {e.Message}", e);
+            throw new ChronikStartException(settings.Blame(e.Message), e);
         }
     }
 

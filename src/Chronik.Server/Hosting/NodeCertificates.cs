@@ -22,7 +22,7 @@ internal sealed class NodeCertificates : IDisposable
             }
             catch (InvalidDataException e)
             {
-                throw new ChronikStartException($"{settings.Key}: {e.Message}", e);
+                throw new ChronikStartException(settings.Blame(e.Message), e);
             }
         }
 

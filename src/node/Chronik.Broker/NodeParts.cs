@@ -39,7 +39,7 @@ internal sealed class NodeParts : IDisposable
     private readonly SchemaLog _schemaLog;
     private readonly SyncCheck _sync;
     private readonly FitnessMonitor _fitness;
-    private readonly MetadataImage? _unmigrated; // The stored metadata, if the data directory needs a migration.
+    private readonly (MetadataImage Image, KafkaOffset End)? _unmigrated; // The stored metadata, if the directory needs a migration.
 
     public NodeParts(
         ActorSystem system, NodeStorage storage, BufferPool buffers, TimeProvider time, string dataDirectory, ChronikNodeOptions options)
@@ -150,7 +150,7 @@ internal sealed class NodeParts : IDisposable
         Published.Changed += Readiness.OnMetadataChanged;
         peers.Leaders.Changed += Readiness.OnReplicaSettled;
         if (_unmigrated is null || options.Cluster is not null) return; // In a cluster, bootstrap migrates.
-        if (Migration.RefuseAlone(_unmigrated, identity) is { } refusal) Refuse(refusal);
+        if (Migration.RefuseAlone(_unmigrated.Value.Image, identity) is { } refusal) Refuse(refusal);
         else Logging.GetLogger(system, typeof(ChronikNode)).Info("{0}", storage.Owner.Migrate());
     }
 
@@ -286,9 +286,8 @@ internal sealed class NodeParts : IDisposable
         Discovers = cluster.Discovers,
         HasFixedPort = cluster.HasFixedPort,
         Protocol = _registration.Protocol,
-        Stored = ClusterMembers.Of(
-            _unmigrated is null ? MetadataLog.StoredBrokers(_storage) : (_unmigrated, KafkaOffset.Unknown), SelfOf(system, cluster)),
-        LastLive = _unmigrated is null ? [] : Migration.LastLiveIn(_unmigrated, _storage.Identity),
+        Stored = ClusterMembers.Of(_unmigrated ?? MetadataLog.StoredBrokers(_storage), SelfOf(system, cluster)),
+        LastLive = _unmigrated is null ? [] : Migration.LastLiveIn(_unmigrated.Value.Image, _storage.Identity),
         Left = Leave,
         IsLed = () => Locator.LeaderOf(PartitionId.Metadata).IsSome,
     };

@@ -98,6 +98,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         first.Start();
         await Eventually.TrueAsync(() => first.Lines.Count(line => line.Contains("it waits for 2, 3", StringComparison.Ordinal)) > 4);
         Assert.Contains("level=5", File.ReadAllText(IdentityOf(first)), StringComparison.Ordinal);
+        using HttpClient http = first.NewHttpClient();
+        Assert.Contains("waits to migrate", await http.GetStringAsync($"http://{first.HttpAddress}/cluster/status"));
         foreach (NodeProcess node in cluster.Nodes.Skip(1))
         {
             node.Start();
@@ -108,6 +110,9 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await first.ReadyAsync();
         await first.RunAsync("produce t", "after\n");
         Assert.Equal("before\nafter\n", await cluster.Nodes[2].RunAsync("consume t"));
+        Assert.DoesNotContain(cluster.Nodes.SelectMany(node => node.Lines), line => line.Contains("was removed", StringComparison.Ordinal));
+        cluster.Nodes[2].Kill(); // The metadata still list it.
+        Assert.StartsWith("chronik.level\t8\t", await first.RunAsync("cluster level"), StringComparison.Ordinal);
 
         static string IdentityOf(NodeProcess node) => Path.Combine(node.Data, "chronik.properties");
     }

@@ -376,6 +376,8 @@ public sealed class OptionsTests : IDisposable
         Assert.False(Directory.Exists(data));
         Assert.Null(CommandLine.Parse(["--check", "--config", FileWith("include \"local.conf\"")], out text));
         Assert.EndsWith($"; there is no {Path.Combine(_folder, "local.conf")}, which it includes", text);
+        Assert.Null(CommandLine.Parse(["--check", "--set", $"chronik.admin-password-file={FileWith("p\0w\0")}"], out text));
+        Assert.Contains("a new cluster would not start: chronik.admin-password-file: the text has zero", text, StringComparison.Ordinal);
         Assert.Contains("did you mean chronik.rack?", Refused("--check", "--set", "chronik.rak=x"), StringComparison.Ordinal);
     }
 

@@ -49,21 +49,25 @@ internal static class MetadataLog
         return (image, found.Entries[^1].NextOffset);
     }
 
-    /// <summary>The metadata in a node's own files, committed or not. Call this before /partitions takes over the log.</summary>
-    public static MetadataImage StoredImage(NodeStorage storage)
+    /// <summary>
+    /// The metadata in a node's own files, committed or not, with their end. Call this before /partitions takes over the log.
+    /// </summary>
+    public static (MetadataImage Image, KafkaOffset End) StoredImage(NodeStorage storage)
     {
         MetadataImage image = MetadataImage.Empty;
+        KafkaOffset end = KafkaOffset.Unknown;
         try
         {
             CopiedLog.ForEachBatch(storage, PartitionId.Metadata, skipsDamage: false, (in RecordBatchView batch) =>
             {
                 foreach (RecordView record in batch.Records()) image = image.Apply(MetadataRecordCodec.Read(record.Value), record.Offset);
+                end = batch.NextOffset;
             });
-            return image;
+            return (image, end);
         }
         catch (Exception)
         {
-            return MetadataImage.Empty; // MetadataFollower and the replica will report the damage.
+            return (MetadataImage.Empty, KafkaOffset.Unknown); // MetadataFollower and the replica will report the damage.
         }
     }
 
@@ -72,7 +76,7 @@ internal static class MetadataLog
     /// </summary>
     public static Dictionary<TopicId, TopicConfig> StoredConfigs(NodeStorage storage, BrokerSettings settings)
     {
-        MetadataImage image = StoredImage(storage);
+        MetadataImage image = StoredImage(storage).Image;
         try
         {
             return image.TopicsById.ToDictionary(

@@ -76,7 +76,9 @@ internal sealed class ClusterOperator
             Level = image.Level,
             AnsweredBy = Self,
             Controller = _router.Controller,
-            Problem = lost.ExplainController(_setup.Watch.Problem),
+            Problem = _setup.Node.Storage.Identity.NeedsMigration
+                ? $"node {Self} waits to migrate its data directory; its log says for which nodes"
+                : lost.ExplainController(_setup.Watch.Problem),
             Quorum = await quorum.ConfigureAwait(false),
             Nodes =
             [

@@ -29,6 +29,12 @@ public sealed record TlsSettings
 
     /// <summary>The versions of TLS that are allowed.</summary>
     public SslProtocols Protocols { get; init; } = SslProtocols.Tls12 | SslProtocols.Tls13;
+
+    /// <summary>Puts the setting before a problem of the files, which begins with the file's path.</summary>
+    internal string Blame(string problem) =>
+        Files.TrustStore is { } trusted && trusted != Files.KeyStore && problem.StartsWith(trusted, StringComparison.Ordinal)
+            ? $"the truststore beside {Key}: {problem}"
+            : $"{Key}: {problem}";
 }
 
 /// <summary>The files of a certificate.</summary>

@@ -20,7 +20,7 @@ internal static class InputCheck
         {
             if (!input.Names.Contains(name)) return HttpRefusal.BadRequest($"{name} is not a parameter here; there are: {known}");
             if (input.Flags.Contains(name) && value.ToString() is not ("true" or "false"))
-                return HttpRefusal.BadRequest($"{name} is true or false, in lower case");
+                return HttpRefusal.BadRequest($"{name} is true or false, in lower case: write {name}=true");
         }
 
         if (route.IsChange && context.Request.Headers.Keys.FirstOrDefault(NamesDryRun) is { } header)

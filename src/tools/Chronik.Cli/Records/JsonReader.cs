@@ -61,6 +61,7 @@ internal sealed class JsonReader(bool readsValues = false) : RecordReader
         {
             // The message ends with the position, counted from 0. This class reports its own.
             string reason = e.Message.Split(" LineNumber:")[0].Split(" Path:")[0].TrimEnd('.');
+            if (reason.StartsWith("'0x00'", StringComparison.Ordinal)) reason = "it has a zero byte, as UTF-16 has: save it as UTF-8";
             refusal = Refuse(reason, e.LineNumber is { } lines ? AdvanceToError(rest, lines, e.BytePositionInLine ?? 0) : rest);
             return false;
         }

@@ -48,7 +48,9 @@ internal sealed class Outage(ClusterReport cluster)
     {
         int up = cluster.Nodes.Count - _down.Length;
         return Join(
-            HasMajority ? null : $"The majority is gone: only {up} of {cluster.Nodes.Count} nodes {(up > 1 ? "are" : "is")} up.",
+            HasMajority || cluster.Nodes.Count == 0
+                ? null
+                : $"The majority is gone: only {up} of {cluster.Nodes.Count} nodes {(up > 1 ? "are" : "is")} up.",
             _down.Length > 0 && !HasController ? "There is no controller." : null,
             Counts.UnderMinIsr > 0 ? $"{PartitionsHave(Counts.UnderMinIsr)} too few replicas in sync." : null,
             Counts.UnderReplicated > 0 ? $"{PartitionsHave(Counts.UnderReplicated)} replicas out of sync." : null);
