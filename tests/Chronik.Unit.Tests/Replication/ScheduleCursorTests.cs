@@ -67,6 +67,34 @@ public sealed class ScheduleCursorTests : DeliveryRig
         Assert.Equal(["monday", "tuesday", "friday"], DeliverAfter(1));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_repeated_record_does_not_get_its_id_back_on_its_way(bool restarts)
+    {
+        const string Id = $"{ScheduleHeaders.Id}=x";
+        LeadAlone();
+        long startMs = NowMs;
+        foreach (string day in (string[])["monday", "tuesday"])
+        {
+            Write(day, Id);
+            Assert.Equal([day], DeliverAfter(1));
+        }
+
+        ResumeAt(startMs, version: 1);
+        Settle();
+        Assert.Equal(["monday", "tuesday"], ValuesOf(AnswerDelivery(KafkaError.NotLeaderOrFollower)));
+        if (restarts)
+        {
+            Restart();
+            Settle();
+            AnswerDelivery(KafkaError.NotLeaderOrFollower);
+        }
+
+        Write("friday", Id);
+        Assert.Equal(["monday", "friday"], DeliverAfter(10));
+    }
+
     private void ResumeAt(long timeMs, long version) =>
         Configure(Config with { Schedule = Config.Schedule! with { ResumeAtMs = timeMs, ResumeVersion = version } });
 }

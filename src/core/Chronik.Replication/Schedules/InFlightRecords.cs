@@ -15,6 +15,9 @@ internal sealed class InFlightRecords(Delivery delivery, KeyHash hash, long read
 {
     private readonly List<NamedRecord> _found = [];
 
+    /// <summary>The repeated records whose id a later record had taken when the delivery was made.</summary>
+    public IReadOnlyCollection<long> WithoutId { get; init; } = [];
+
     /// <summary>The records that are not cancelled, each with the time of the delivery.</summary>
     public IEnumerable<WaitingRecord> All => Index.Offsets.Select(offset => new WaitingRecord(TimeMs, offset));
 
@@ -42,6 +45,15 @@ internal sealed class InFlightRecords(Delivery delivery, KeyHash hash, long read
         if (later.RemovesId) Index.Ids.Find(later.Id, _found);
         foreach (NamedRecord record in _found)
             if (record.Offset < offset) Index.Offsets.Remove(record.Offset);
+    }
+
+    /// <summary>A later record takes the id of repeated ones, which stay.</summary>
+    public void GiveIdTo(in Instruction later)
+    {
+        _found.Clear();
+        if (later.RemovesId) Index.Ids.Find(later.Id, _found);
+        foreach (NamedRecord record in _found)
+            if (record.Offset < later.Place.Offset) Index.Ids.Remove(later.Id, record.Offset);
     }
 
     /// <summary>The offset of a record that a compacted target would not keep; null for none.</summary>
@@ -105,7 +117,7 @@ internal sealed class InFlightRecords(Delivery delivery, KeyHash hash, long read
             Instruction record = Instruction.Read(outgoing, hash, TimeMs);
             long offset = SourceOffsetOf(outgoing);
             contents.Offsets.Add(offset);
-            contents.Ids.Add(record.Id, record.Named with { Offset = offset, Replaces = false });
+            if (!WithoutId.Contains(offset)) contents.Ids.Add(record.Id, record.Named with { Offset = offset, Replaces = false });
             if (outgoing.IsKeyNull) contents.Keyless.Add(offset);
         }
 

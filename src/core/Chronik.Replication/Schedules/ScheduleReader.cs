@@ -105,9 +105,11 @@ internal sealed class ScheduleReader
     /// <summary>Takes the next records out for their delivery. Returns the cursor to store with it.</summary>
     public ScheduleCursor TakeForDelivery(List<WaitingRecord> records, Delivery delivery)
     {
+        long repeatsTo = Cursor!.RepeatsTo;
+        HashSet<long> withoutId = [.. records.Select(record => record.Offset).Where(at => at < repeatsTo && !Waiting.HasId(at))];
         foreach (WaitingRecord record in records) Waiting.Remove(record.Offset);
-        InFlight = new InFlightRecords(delivery, _hash, _readTo.Value);
-        return Cursor = Cursor!.Advance(Oldest, _readTo.Value, records[^1]);
+        InFlight = new InFlightRecords(delivery, _hash, _readTo.Value) { WithoutId = withoutId };
+        return Cursor = Cursor.Advance(Oldest, _readTo.Value, records[^1]);
     }
 
     public void End()
@@ -123,6 +125,10 @@ internal sealed class ScheduleReader
         ScheduleCursor allDueSoFar = new(0, _scanner.End.Value, new WaitingRecord(_group.Node.ExpiryMs, -1), 0);
         ScheduleCursor cursor = HasLostCursor ? allDueSoFar : _machine.Deliveries.Cursor ?? ScheduleCursor.Start;
         if (_machine.Deliveries.Open.TryGetValue(DeliveryChange.Schedule, out Delivery? open)) InFlight = new(open, _hash, cursor.Mark);
+
+        // Only the log after a repeated record tells whether it still has its id.
+        if (InFlight?.All.Min(record => record.Offset) is { } first && first < cursor.RepeatsTo)
+            cursor = cursor with { Oldest = Math.Min(cursor.Oldest, first) };
         ReadAgain(cursor);
     }
 
@@ -202,6 +208,7 @@ internal sealed class ScheduleReader
         // replace that one now.
         bool sparesDue = !later.IsCancellation && later.Place.Offset < Cursor!.RepeatsTo;
         Waiting.ApplyRemovals(later, sparesDue);
-        if (!sparesDue) InFlight?.ApplyRemovals(later);
+        if (sparesDue) InFlight?.GiveIdTo(later);
+        else InFlight?.ApplyRemovals(later);
     }
 }

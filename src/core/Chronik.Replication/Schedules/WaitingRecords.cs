@@ -55,6 +55,8 @@ internal sealed class WaitingRecords
 
     public bool Contains(long offset) => _idByOffset.ContainsKey(offset);
 
+    public bool HasId(long offset) => _idByOffset.GetValueOrDefault(offset) != default;
+
     /// <summary>Removes the records that a later one replaces or cancels.</summary>
     /// <param name="sparesDue">If true, a record that was due when the later one was appended stays, and only loses its id.</param>
     public void ApplyRemovals(in Instruction later, bool sparesDue)
@@ -65,8 +67,15 @@ internal sealed class WaitingRecords
         Ids.Find(later.Id, _found);
         foreach (NamedRecord record in _found)
         {
-            if (sparesDue && record.DueMs <= later.AppendedMs) Ids.Remove(later.Id, record.Offset);
-            else Remove(record.Offset);
+            if (sparesDue && record.DueMs <= later.AppendedMs)
+            {
+                Ids.Remove(later.Id, record.Offset);
+                _idByOffset[record.Offset] = default;
+            }
+            else
+            {
+                Remove(record.Offset);
+            }
         }
     }
 
