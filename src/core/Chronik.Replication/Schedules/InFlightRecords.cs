@@ -50,6 +50,7 @@ internal sealed class InFlightRecords(Delivery delivery, KeyHash hash, long read
     /// <summary>A later record takes the id of repeated ones, which stay.</summary>
     public void GiveIdTo(in Instruction later)
     {
+        if (later.Place.Offset >= readTo) return; // It may have come before they were due, so a cancellation must still find them.
         _found.Clear();
         if (later.RemovesId) Index.Ids.Find(later.Id, _found);
         foreach (NamedRecord record in _found)
