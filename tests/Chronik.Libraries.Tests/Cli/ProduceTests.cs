@@ -51,7 +51,7 @@ public sealed class ProduceTests(BrokerFixture chronik) : IClassFixture<BrokerFi
         await reading;
         Assert.Equal(expected, Convert.ToHexStringLower(read.ToArray()));
 
-        async Task ReadAsync() => await (await TextInput.OpenAsUtf8Async(pipe.Reader.AsStream())).CopyToAsync(read);
+        async Task ReadAsync() => await (await RecordInput.OpenAsync(pipe.Reader.AsStream())).CopyToAsync(read);
     }
 
     [Theory]
@@ -152,6 +152,21 @@ public sealed class ProduceTests(BrokerFixture chronik) : IClassFixture<BrokerFi
         Answer answer = await chronik.RunAsync($"produce {await CreateAsync()}", line);
         Assert.Contains("line 1 is not written", answer.Errors, StringComparison.Ordinal);
         Assert.InRange(line.BytesRead, 1_000_000, 4_000_000);
+    }
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public async Task A_line_is_written_when_the_input_pauses(string encoding)
+    {
+        string topic = await CreateAsync();
+        Pipe input = new();
+        using CancellationTokenSource limit = new(TimeSpan.FromMinutes(1));
+        Task<Answer> producing = chronik.RunAsync($"produce {topic}", input.Reader.AsStream());
+        await input.Writer.WriteAsync(Encoding.GetEncoding(encoding).GetBytes("\uFEFFtea\n"));
+        while (await chronik.OutputAsync($"consume {topic}") != "tea\n") await Task.Delay(20, limit.Token);
+        await input.Writer.CompleteAsync();
+        Assert.Equal(new Answer(0, "", ""), await producing);
     }
 
     [Fact]

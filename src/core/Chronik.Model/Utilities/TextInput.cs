@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using System.Text;
 
 namespace Chronik;
@@ -14,40 +12,6 @@ internal static class TextInput
 
     // Without a mark of its own, the reader would replace this encoding by a lenient one when it meets the mark of UTF-8.
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
-
-    // UTF-32 comes before UTF-16, whose mark is the beginning of its own.
-    private static readonly Encoding[] Marked =
-    [
-        Strict,
-        new UTF32Encoding(bigEndian: false, byteOrderMark: true, throwOnInvalidCharacters: true),
-        new UTF32Encoding(bigEndian: true, byteOrderMark: true, throwOnInvalidCharacters: true),
-        new UnicodeEncoding(bigEndian: false, byteOrderMark: true, throwOnInvalidBytes: true),
-        new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
-    ];
-
-    /// <summary>For input that may be binary: text with a mark becomes UTF-8 without it, and all other bytes stay as they are.</summary>
-    /// <remarks>
-    /// .NET's reader does not fit a pipe: it misses a mark that arrives in parts, and finds one behind a first read of two bytes.
-    /// </remarks>
-    /// <returns>A stream that throws <see cref="DecoderFallbackException"/> at damaged UTF-16 or UTF-32.</returns>
-    public static async Task<Stream> OpenAsUtf8Async(Stream input)
-    {
-        PipeReader pipe = PipeReader.Create(input, new StreamPipeReaderOptions(bufferSize: 1 << 18, leaveOpen: true));
-        while (true)
-        {
-            ReadResult read = await pipe.ReadAsync().ConfigureAwait(false);
-            byte[] head = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, sizeof(int))).ToArray();
-            if (!read.IsCompleted && Marked.Any(one => one.Preamble.Length > head.Length && one.Preamble.StartsWith(head)))
-            {
-                pipe.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-                continue;
-            }
-
-            Encoding? marked = Array.Find(Marked, one => head.AsSpan().StartsWith(one.Preamble));
-            pipe.AdvanceTo(read.Buffer.GetPosition(marked?.Preamble.Length ?? 0));
-            return marked is null or UTF8Encoding ? pipe.AsStream() : Encoding.CreateTranscodingStream(pipe.AsStream(), marked, Strict);
-        }
-    }
 
     /// <summary>Reads a stream to its end.</summary>
     /// <param name="hasComments">

@@ -20,13 +20,16 @@ internal abstract class RecordReader
     public async Task ReadAsync(Stream input, Producer producer, Func<NewRecord, ValueTask> take, CancellationToken stop)
     {
         // A terminal's stream ignores the token.
-        Stream text = await TextInput.OpenAsUtf8Async(input).WaitAsync(stop);
+        Stream text = await RecordInput.OpenAsync(input).WaitAsync(stop);
         ArrayBufferWriter<byte> unread = new();
         for (bool isOver = false; !isOver;)
         {
             try
             {
-                int length = await text.ReadAsync(unread.GetMemory(BufferBytes), stop).AsTask().WaitAsync(stop);
+                Task<int> reading = text.ReadAsync(unread.GetMemory(BufferBytes), stop).AsTask();
+                // Not after each read: UTF-16 arrives in parts of 4 KiB, and a flush waits for the broker's disk.
+                if (!reading.IsCompletedSuccessfully) await producer.FlushAsync();
+                int length = await reading.WaitAsync(stop);
                 unread.Advance(length);
                 isOver = length == 0;
             }
@@ -39,7 +42,7 @@ internal abstract class RecordReader
             ClientException? refusal = null;
             while (refusal is null && TryRead(ref rest, isOver, out NewRecord record, out refusal)) await take(record);
             if (rest.Length > producer.LargestRecord) refusal ??= producer.TooLarge($"line {Line}");
-            await producer.FlushAsync();
+            if (isOver || refusal is not null) await producer.FlushAsync();
             if (refusal is not null) throw refusal;
             if (rest.Length == unread.WrittenCount) continue;
             unread.ResetWrittenCount();
