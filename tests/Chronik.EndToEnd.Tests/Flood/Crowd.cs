@@ -94,7 +94,8 @@ internal sealed class Crowd : IDisposable
         await _connections[0].RunAsync(CompareLogAsync);
         long megabytes = _written.Values.Sum(bytes => (long)bytes) / 1_000_000;
         return $"{_connections.Count} connections passed {_written.Count} jobs with {megabytes} MB in {watch.Elapsed.TotalSeconds:F0} s, "
-            + $"and connected again {Failures.Count()} times. The longest of {writes} steady writes took {longest.TotalSeconds:F2} s.";
+            + $"and connected again {Failures.Count()} times. The longest of {writes} steady writes took {longest.TotalSeconds:F2} s."
+            + string.Concat(Failures.CountBy(cause => cause).Select(cause => $"\n{cause.Value} times: {cause.Key}"));
     }
 
     public void Dispose()
