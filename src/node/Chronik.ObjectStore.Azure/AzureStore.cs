@@ -30,7 +30,7 @@ internal sealed class AzureStore : IVersionedStore, IScannedStore
         SocketsHttpHandler sockets = new() { AllowAutoRedirect = false, UseCookies = false, Proxy = OutboundProxy.Default };
         sockets.PooledConnectionLifetime = TimeSpan.FromMinutes(5); // After a failover, the account's name has another address.
         sockets.SslOptions.RemoteCertificateValidationCallback = StoreCertificate.Check;
-        _http = new HttpClient(new BufferingHandler(sockets) { DownloadsHaveQueries = true }) { Timeout = Timeout.InfiniteTimeSpan };
+        _http = new HttpClient(new BufferingHandler(sockets)) { Timeout = Timeout.InfiniteTimeSpan };
         BlobClientOptions options = new(ApiVersion)
         {
             Transport = new HttpClientTransport(_http),
@@ -64,14 +64,14 @@ internal sealed class AzureStore : IVersionedStore, IScannedStore
 
     public byte[]? Read(string key, CancellationToken cancellation)
     {
-        Download download = new();
+        Download download = new(key);
         return Call(() => TryGetAsync(key, range: default, download, cancellation), cancellation) ? download.Content : null;
     }
 
     public int? ReadPart(string key, long position, Memory<byte> buffer, CancellationToken cancellation)
     {
         if (buffer.IsEmpty) return Exists(key, cancellation) ? 0 : null; // HTTP has no empty range.
-        Download download = new(position, buffer);
+        Download download = new(key, position, buffer);
         HttpRange range = new(position, buffer.Length);
         return Call(() => TryGetAsync(key, range, download, cancellation), cancellation) ? download.Count : null;
     }

@@ -13,19 +13,12 @@ namespace Chronik.ObjectStore;
 /// </remarks>
 internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
-    /// <summary>True if the URL of an object may have a query string, such as Azure's shared access signature.</summary>
-    public bool DownloadsHaveQueries { get; init; }
-
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         HttpResponseMessage answer = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
         try
         {
-            // During a download, the AWS SDK may make requests of its own, such as for a session or a region. Those requests have a query
-            // string or are no GET, and the SDK needs the bodies of their responses.
-            bool bodyIsStoredObject = answer.IsSuccessStatusCode && request.Method == HttpMethod.Get
-                && (DownloadsHaveQueries || request.RequestUri?.Query is "");
-            if (bodyIsStoredObject && Download.Current is { } download)
+            if (answer.IsSuccessStatusCode && Download.Current is { } download && download.IsFor(request))
             {
                 await download.ReceiveAsync(answer, cancellationToken).ConfigureAwait(false);
                 answer.Content.Dispose();

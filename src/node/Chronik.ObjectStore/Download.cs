@@ -10,17 +10,18 @@ internal sealed class Download
 
     private static readonly AsyncLocal<Download?> Running = new();
 
+    private readonly string _key;
     private readonly long _position; // Where the wanted part begins in the object.
     private readonly Memory<byte>? _partBuffer; // Null for a whole object.
+    private bool _isReceived;
 
     /// <summary>For a whole object.</summary>
-    public Download()
-    {
-    }
+    public Download(string key) => _key = key;
 
     /// <summary>For a part of an object.</summary>
-    public Download(long position, Memory<byte> part)
+    public Download(string key, long position, Memory<byte> part)
     {
+        _key = key;
         _position = position;
         _partBuffer = part;
     }
@@ -34,18 +35,26 @@ internal sealed class Download
     /// <summary>How many bytes of the part have arrived.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Makes a request whose response goes to this download.</summary>
+    /// <summary>Makes a request whose response goes to this download. The request may return null for a missing object.</summary>
     public async Task<T> RunAsync<T>(Func<Task<T>> request)
     {
         Running.Value = this; // No reset is needed: an async method's change of an AsyncLocal does not reach its caller.
-        return await request().ConfigureAwait(false);
+        T response = await request().ConfigureAwait(false);
+        // Otherwise, a change in the SDK would make every object look empty.
+        if (response is not null && !_isReceived) throw new IOException($"the SDK has read {_key} with a request that is unknown here");
+        return response;
     }
+
+    /// <summary>False for a request that the SDK makes for itself, such as for a session or a region. It needs their responses.</summary>
+    public bool IsFor(HttpRequestMessage request) => request.Method == HttpMethod.Get
+        && Uri.UnescapeDataString(request.RequestUri!.AbsolutePath).EndsWith(_key, StringComparison.Ordinal);
 
     /// <summary>
     /// Reads the body of a successful response, and sets <c>Content</c> or <c>Count</c>. Is called again if the SDK retries the request.
     /// </summary>
     public async Task ReceiveAsync(HttpResponseMessage answer, CancellationToken cancellation)
     {
+        _isReceived = true;
         if (_partBuffer is not { } part)
         {
             Content = await ReadAllAsync(answer.Content, cancellation).ConfigureAwait(false);

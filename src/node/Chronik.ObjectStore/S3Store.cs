@@ -99,14 +99,14 @@ internal sealed class S3Store : IVersionedStore, IScannedStore
 
     public byte[]? Read(string key, CancellationToken cancellation)
     {
-        Download download = new();
+        Download download = new(key);
         return TryGet(key, range: null, download, cancellation) ? download.Content : null;
     }
 
     public int? ReadPart(string key, long position, Memory<byte> buffer, CancellationToken cancellation)
     {
         if (buffer.IsEmpty) return Exists(key, cancellation) ? 0 : null; // HTTP has no empty range.
-        Download download = new(position, buffer);
+        Download download = new(key, position, buffer);
         try
         {
             return TryGet(key, new ByteRange(position, position + buffer.Length - 1), download, cancellation) ? download.Count : null;

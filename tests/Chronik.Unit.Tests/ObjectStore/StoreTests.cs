@@ -106,6 +106,21 @@ public sealed class StoreTests : IDisposable
         Assert.Equal(["bytes=4-6", "bytes=9-11", "bytes=20-22"], ranges);
     }
 
+    [Theory]
+    [InlineData("GET", "/bucket/prefix/a/b%20c%2541?x-id=GetObject", true)]
+    [InlineData("GET", "/container/prefix%2Fa%2Fb%20c%2541?sig=secret", true)]
+    [InlineData("HEAD", "/bucket/prefix/a/b%20c%2541", false)]
+    [InlineData("GET", "/bucket?session", false)]
+    public void A_download_knows_its_request_by_the_path(string method, string path, bool isFor)
+    {
+        using HttpRequestMessage request = new(new HttpMethod(method), $"http://localhost{path}");
+        Assert.Equal(isFor, new Download("a/b c%41").IsFor(request));
+    }
+
+    [Fact]
+    public Task A_download_that_has_missed_its_response_is_not_an_empty_object() =>
+        Assert.ThrowsAsync<IOException>(() => new Download("a").RunAsync(() => Task.FromResult("a response")));
+
     [Fact]
     public void A_part_that_does_not_say_where_it_lies_is_refused()
     {
