@@ -41,11 +41,11 @@ if ! command -v minio >/dev/null && command -v micromamba >/dev/null; then
   export PATH="$PATH:$work/minio/bin"
 fi
 if command -v npm >/dev/null; then
-  npm install --silent --no-audit --no-fund --prefix "$work" kafkajs@2.2.4 axe-core@4.14.1 >"$work/npm.log" 2>&1 || tail -3 "$work/npm.log"
+  npm install --silent --no-audit --no-fund --prefix "$work" kafkajs@2.2.4 axe-core@4.14.2 >"$work/npm.log" 2>&1 || tail -3 "$work/npm.log"
   export NODE_PATH="$work/node_modules${NODE_PATH:+:$NODE_PATH}"
   # The tests start Azure's emulator themselves: on loopback, and without telemetry.
   if ! command -v azurite-blob >/dev/null; then
-    npm install --silent --no-audit --no-fund --ignore-scripts --prefix "$work/azurite" azurite@3.37.0 >"$work/azurite.log" 2>&1 \
+    npm install --silent --no-audit --no-fund --ignore-scripts --prefix "$work/azurite" azurite@3.38.0 >"$work/azurite.log" 2>&1 \
       || failed_steps+=("installing azurite")
     export PATH="$PATH:$work/azurite/node_modules/.bin"
   fi

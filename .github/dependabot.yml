@@ -8,9 +8,10 @@ updates:
     ignore:
       # Chronik.Client names low versions on purpose: an application with a lower one than ours could not restore.
       - dependency-name: Microsoft.Extensions.Diagnostics.HealthChecks
-      - dependency-name: Microsoft.Extensions.Hosting.Abstractions
-      - dependency-name: OpenTelemetry.Api.ProviderBuilderExtensions
       - dependency-name: System.IO.Hashing
+      # Directory.Packages.props has the reasons for these.
+      - dependency-name: MessagePack
+      - dependency-name: Microsoft.CodeAnalysis.CSharp
     groups:
       # Akka's packages must have the same version.
       akka:

@@ -10,7 +10,7 @@ import sys
 import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-LOAD = os.path.join(ROOT, "bench/Chronik.Load/bin/Release/net10.0/load")
+LOAD = os.path.join(ROOT, "bench/Chronik.Load/bin/Release/net11.0/load")
 CHRONIK = os.path.join(ROOT, "src/Chronik.Server/bin/published/chronik")
 OURS, CACHE, FSYNC = "chronik", "kafka", "kafka-fsync"
 BASELINE = "baseline"

@@ -33,7 +33,7 @@ from rig.rabbit import RABBIT, SERVER, rabbit_nodes
 
 PARTS = ["rate", "idle", "kill"]
 PROJECT = os.path.join(ROOT, "bench/Chronik.Benchmarks")
-PROGRAM = os.path.join(PROJECT, "bin/Release/net10.0/Chronik.Benchmarks")
+PROGRAM = os.path.join(PROJECT, "bin/Release/net11.0/Chronik.Benchmarks")
 WARM_TURN_SECONDS = 0.5
 KILL_SECONDS = 1.5
 

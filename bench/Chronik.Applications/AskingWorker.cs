@@ -13,7 +13,7 @@ internal static class AskingWorker
 
     private static async Task AskAsync(Job<string> job, CancellationToken cancellationToken)
     {
-        await Console.Out.WriteLineAsync(job.Value);
+        await Console.Out.WriteLineAsync(job.Value, cancellationToken);
         if (await Console.In.ReadLineAsync(CancellationToken.None) != "ok") throw new InvalidOperationException($"{job.Value} has failed");
     }
 }

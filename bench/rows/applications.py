@@ -17,7 +17,7 @@ from rig.warm_up import NOT_FLAT, is_flat
 
 ROWS = ["applications", "cluster-applications"]
 PROJECT = os.path.join(ROOT, "bench/Chronik.Applications")
-PROGRAM = os.path.join(PROJECT, "bin/Release/net10.0/applications")
+PROGRAM = os.path.join(PROJECT, "bin/Release/net11.0/applications")
 WAITING = {
     "await-1": ("await ProduceAsync, 1 task", "records/s"),
     "await-50": ("await ProduceAsync, 50 tasks", "records/s"),

@@ -5,12 +5,12 @@
 #
 # Port 9644 needs no password, and every client that reaches it can remove brokers: publish it on 127.0.0.1 only.
 # Port 8081 is for the schema registry, which is off by default (docs/operate/docker.md).
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /source
 COPY . .
 RUN dotnet publish -c Release -v q --nologo -o /opt/chronik src/Chronik.Server
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/aspnet:11.0
 COPY --from=build /opt/chronik /opt/chronik
 COPY hocon/container.conf /opt/chronik/container.conf
 # A new volume gets the owner of the folder at which it is mounted.

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import ts from 'typescript';
+import { Linter } from 'eslint';
 import { parseTemplate } from '../../src/tools/Chronik.WebConsole/Web/htmlParser.js';
 import { html, show, takeErrors } from './page.js';
 
@@ -76,21 +76,17 @@ for (const [template, cause] of [
 // A template is parsed when it first runs, and no browser test reaches them all.
 test('all templates of the console are valid', () => {
   const folder = new URL('../../src/tools/Chronik.WebConsole/Web/', import.meta.url);
-  const templates = readdirSync(folder).filter(name => name.endsWith('.js')).flatMap(name => {
-    const source = readFileSync(new URL(name, folder), 'utf8');
-    return templatesIn(ts.createSourceFile(name, source, ts.ScriptTarget.Latest));
-  });
+  const templates = readdirSync(folder).filter(name => name.endsWith('.js'))
+    .flatMap(name => templatesIn(readFileSync(new URL(name, folder), 'utf8')));
   assert.ok(templates.length > 100);
   for (const strings of templates) parseTemplate(strings);
 });
 
-/** The fixed strings of each tagged template in a syntax tree. */
-function templatesIn(node) {
+/** The fixed strings of each tagged template in a module. ESLint parses it, and calls a rule for each. */
+function templatesIn(source) {
   const found = [];
-  if (ts.isTaggedTemplateExpression(node)) {
-    const { head, templateSpans, text } = node.template;
-    found.push(head ? [head.text, ...templateSpans.map(span => span.literal.text)] : [text]);
-  }
-  ts.forEachChild(node, child => { found.push(...templatesIn(child)); });
+  const create = () => ({ TaggedTemplateExpression: ({ quasi }) => found.push(quasi.quasis.map(part => part.value.cooked)) });
+  const config = { plugins: { test: { rules: { collect: { create } } } }, rules: { 'test/collect': 'error' } };
+  assert.deepEqual(new Linter().verify(source, config), []);
   return found;
 }

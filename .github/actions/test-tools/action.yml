@@ -1,9 +1,12 @@
 name: Test tools
-description: Installs MinIO and Kafka's jars, which .ci/tools.sh cannot install on a runner.
+description: Installs Node, MinIO and Kafka's jars, which .ci/tools.sh cannot install on a runner.
 
 runs:
   using: composite
   steps:
+    - uses: actions/setup-node@v5
+      with:
+        node-version-file: tests/console/package.json
     - shell: bash
       run: |
         "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/minio" --override-channels --channel conda-forge minio-server

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Chronik.Client;
 using Chronik.Testing;
 using Microsoft.Extensions.DependencyInjection;

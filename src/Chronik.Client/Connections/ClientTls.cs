@@ -17,7 +17,7 @@ internal sealed record ClientTls(TrustStore? Trusted, SslStreamCertificateContex
 
     public string AdviceForHost { get; init; } = "Use a name that it has.";
 
-    /// <summary>A refused certificate ends the handshake with a <see cref="RefusedCertificateException"/>.</summary>
+    /// <summary>A refused certificate fails the handshake, with a <see cref="RefusedCertificateException"/> as its cause.</summary>
     public SslClientAuthenticationOptions OptionsFor(string host) => new()
     {
         TargetHost = host,

@@ -11,8 +11,6 @@ internal sealed class QueueService(IServiceProvider services, IWorker worker) : 
     /// <summary>Work that the host's start waits for.</summary>
     public Func<CancellationToken, Task> BeforeStart { get; init; } = _ => Task.CompletedTask;
 
-    public bool SetsExitCode { get; init; } = true;
-
     private IWorker Worker => worker;
 
     public static IServiceCollection Add(
@@ -53,14 +51,6 @@ internal sealed class QueueService(IServiceProvider services, IWorker worker) : 
         // A host stops its services one after the other. No queue should begin jobs while it waits for its turn.
         CancellationToken stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
         using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, stopping);
-        try
-        {
-            await worker.RunAsync(stop.Token, _abort.Token);
-        }
-        catch when (SetsExitCode)
-        {
-            WorkerProcess.Of(services).OnQueueFailed(services);
-            throw;
-        }
+        await worker.RunAsync(stop.Token, _abort.Token);
     }
 }

@@ -1,8 +1,6 @@
 using Chronik.Client;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 
 namespace Chronik.Hosting;
 
@@ -23,8 +21,6 @@ internal static class HandlerQueue
         return new QueueService(services, new QueueWorker(dialer, share, ReadAsync, log))
         {
             BeforeStart = stop => topics.CreateAsync(dialer, log.Warn, stop),
-            SetsExitCode = services.GetService<IOptions<HostOptions>>()?.Value.BackgroundServiceExceptionBehavior
-                is BackgroundServiceExceptionBehavior.StopHost,
         };
 
         async ValueTask<JobCall> ReadAsync(Job job)

@@ -10,7 +10,7 @@ namespace Chronik.ObjectStore;
 internal static class AzureLoader
 {
     /// <summary>The version that the store is compiled against.</summary>
-    public static AssemblyName Sdk => new("Azure.Storage.Blobs, Version=12.30.1.0");
+    public static AssemblyName Sdk => new("Azure.Storage.Blobs, Version=12.30.2.0");
 
     /// <summary>Why this process cannot use a store in Azure; null if it can.</summary>
     public static string? WhyNotLoadable(AssemblyName sdk) => IsLoadable(sdk)

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using Chronik.EndToEnd.Tests.Clusters.Processes;
 using Confluent.Kafka;

@@ -155,8 +155,9 @@ public sealed class InstallTests(Installation user)
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
+                <IsTestingPlatformApplication>false</IsTestingPlatformApplication>
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="{name}" Version="{version}" />

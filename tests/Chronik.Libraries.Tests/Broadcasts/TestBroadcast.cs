@@ -42,8 +42,7 @@ internal sealed class TestBroadcast<T>(string topic) : IJobHandler<T>, IAsyncDis
     public Task<string> AwaitProblemAsync(HealthStatus status, string text) => TestQueue.AwaitProblemAsync(App, status, text, Check);
 
     /// <summary>Returns why the broadcast has stopped its host.</summary>
-    public async Task<string> AwaitFailureAsync() =>
-        (await Assert.ThrowsAsync<ClientException>(() => App.Queue.WaitAsync(Eventually.Timeout))).Message;
+    public Task<string> AwaitFailureAsync() => App.AwaitFailureAsync();
 
     public ValueTask DisposeAsync() => App?.DisposeAsync() ?? default;
 }

@@ -9,12 +9,11 @@ namespace Chronik.Hosting.Tests;
 /// <summary>An application with health checks, whose log is kept.</summary>
 internal sealed class WorkerApp(IHost host, KeptLog log) : IAsyncDisposable
 {
+    private bool _hasFailed;
+
     public KeptLog Log => log;
 
     public IServiceProvider Services => host.Services;
-
-    /// <summary>Ends with the application's only queue.</summary>
-    public Task Queue => host.Services.GetServices<IHostedService>().OfType<QueueService>().Single().ExecuteTask!;
 
     public static async Task<WorkerApp> StartAsync(Action<IServiceCollection> register)
     {
@@ -32,9 +31,22 @@ internal sealed class WorkerApp(IHost host, KeptLog log) : IAsyncDisposable
 
     public Task<HealthReport> AwaitHealthAsync(HealthStatus status) => Eventually.GetAsync(CheckHealthAsync, one => one.Status == status);
 
+    /// <summary>Returns the message with which the application's only queue fails.</summary>
+    public async Task<string> AwaitFailureAsync()
+    {
+        Task queue = host.Services.GetServices<IHostedService>().OfType<QueueService>().Single().ExecuteTask!;
+        ClientException failure = await Assert.ThrowsAsync<ClientException>(() => queue.WaitAsync(Eventually.Timeout));
+        _hasFailed = true;
+        return failure.Message;
+    }
+
     public async ValueTask DisposeAsync()
     {
-        await host.StopAsync();
-        host.Dispose();
+        using (host)
+        {
+            // A host repeats the failure of a service when it stops.
+            if (_hasFailed) await Record.ExceptionAsync(() => host.StopAsync());
+            else await host.StopAsync();
+        }
     }
 }

@@ -29,20 +29,13 @@ public sealed class WorkerHealthTests(RemoteFixture remote)
         Assert.Matches("^watched cannot be read in the group refused: .*(login|password)", report.Entries[Check].Description);
     }
 
-    [Theory]
-    [InlineData("Mailer", BackgroundServiceExceptionBehavior.StopHost, 0, 1)]
-    [InlineData("Mailer", BackgroundServiceExceptionBehavior.StopHost, 7, 7)]
-    [InlineData("Mailer", BackgroundServiceExceptionBehavior.Ignore, 0, 0)]
-    [InlineData("testhost", BackgroundServiceExceptionBehavior.StopHost, 0, 0)]
-    public async Task A_failure_that_ends_the_process_sets_its_exit_code(
-        string program, BackgroundServiceExceptionBehavior behavior, int code, int expected)
+    [Fact]
+    public async Task A_permanent_error_fails_the_run_of_the_host()
     {
-        await using WorkerApp app = await WorkerApp.StartAsync(services => services
-            .AddSingleton(new WorkerProcess(program, () => code, value => code = value))
-            .Configure<HostOptions>(o => o.BackgroundServiceExceptionBehavior = behavior)
-            .AddChronikQueue<string>(Servers, "watched", "refused", DoNothing, o => LogIn(o.Connection, "wrong")));
-        await Assert.ThrowsAsync<ClientException>(() => app.Queue.WaitAsync(Eventually.Timeout));
-        Assert.Equal(expected, code);
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddChronikQueue<string>(Servers, "watched", "refused", DoNothing, o => LogIn(o.Connection, "wrong"));
+        Task run = builder.Build().RunAsync().WaitAsync(Eventually.Timeout);
+        Assert.Contains("refuses the login", (await Assert.ThrowsAsync<ClientException>(() => run)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -114,7 +114,7 @@ public sealed class OrderStartTests(BrokerFixture broker) : IClassFixture<Broker
         await using WorkerApp app = await WorkerApp.StartAsync(services => services
             .Configure<HostOptions>(host => host.BackgroundServiceExceptionBehavior = BackgroundServiceExceptionBehavior.Ignore)
             .AddChronikQueue<string>(_queue.Servers, Name, Name, (_, _, _) => Task.CompletedTask, o => o.OrderByKey = true));
-        Assert.Contains(OrderCommand, (await Assert.ThrowsAsync<ClientException>(() => app.Queue.WaitAsync(Eventually.Timeout))).Message);
+        Assert.Contains(OrderCommand, await app.AwaitFailureAsync());
     }
 
     [Fact]

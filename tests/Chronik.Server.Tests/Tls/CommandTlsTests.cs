@@ -27,7 +27,7 @@ public sealed class CommandTlsTests : IDisposable
         Exception? failure =
             (await TlsFolder.ShakeHandsAsync(new() { ServerCertificateContext = broker.With() }, security.TlsFor("elsewhere"))).Client;
         if (refusal is null) Assert.Null(failure);
-        else Assert.Contains(refusal, Assert.IsType<RefusedCertificateException>(failure).Message, StringComparison.Ordinal);
+        else Assert.Contains(refusal, Assert.IsType<RefusedCertificateException>(failure?.GetBaseException()).Message);
     }
 
     [Theory]

@@ -20,8 +20,7 @@ public sealed partial class LayeringTests
         ["Chronik.Client"] =
         [
             "Chronik.Protocol", "K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port", "System.IO.Hashing",
-            "Microsoft.Extensions.Diagnostics.HealthChecks", "Microsoft.Extensions.Hosting.Abstractions",
-            "OpenTelemetry.Api.ProviderBuilderExtensions",
+            "Microsoft.Extensions.Diagnostics.HealthChecks", "OpenTelemetry.Api.ProviderBuilderExtensions",
         ],
         ["Chronik.Admin"] =
             ["Chronik.Client", "Chronik.Metadata", "Chronik.Protocol", "Chronik.Schemas", "Chronik.Security", "DiffPlex", "MessagePack"],

@@ -131,8 +131,9 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
         }
         catch (Exception e) when (e is AuthenticationException or IOException or PlatformNotSupportedException)
         {
-            string reason = e.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.');
-            string advice = e is RefusedCertificateException ? "" : " Check security.protocol, and the keys that begin with ssl.";
+            Exception cause = e.GetBaseException();
+            string reason = cause.Message.ReplaceLineEndings(" ").TrimEnd('.');
+            string advice = cause is RefusedCertificateException ? "" : " Check security.protocol, and the keys that begin with ssl.";
             throw new CommandException($"{address}: no TLS: {reason}.{advice}");
         }
     }

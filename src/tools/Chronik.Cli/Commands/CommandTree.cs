@@ -42,12 +42,13 @@ internal static class CommandTree
         }
         catch (IOException e)
         {
-            await terminal.Errors.WriteLineAsync($"chronik: cannot read the input or write the output: {e.Message}");
+            await terminal.Errors.WriteLineAsync(
+                $"chronik: cannot read the input or write the output: {e.Message}", CancellationToken.None);
             return ExitCodes.Refused;
         }
         catch (Exception e) when (e is ClientException or ConnectionLostException)
         {
-            await terminal.Errors.WriteLineAsync($"chronik: {e.Message}");
+            await terminal.Errors.WriteLineAsync($"chronik: {e.Message}", CancellationToken.None);
             return CommandException.ExitCodeOf(e);
         }
     }

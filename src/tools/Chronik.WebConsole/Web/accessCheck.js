@@ -35,7 +35,7 @@ function CheckDialog({ users, onClose }) {
   const check = async (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
     const question = latest.current = {};
-    const values = valuesOf(form.current);
+    const values = /** @type {import('./aclFields.js').Values} */ (valuesOf(form.current));
     const found = await ask({ path: 'rights/check', params: accessOf(values) }).then(answer => ({ answer }), error => ({ error }));
     if (latest.current === question) setResult(found);
   };

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Chronik.Admin;
 using Chronik.Client;
 using Chronik.Protocol.Messages;
