@@ -44,7 +44,7 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
         await AssertRecordsAsync("2a0b163e05ffb21a", "3769dc170535077b", "large", "accounts", "due", "later", "dlq.jobs");
         await AssertUsersAndGroupsAsync();
         Assert.Equal(HttpStatusCode.OK, await RegisterUnfitDefaultAsync());
-        Assert.DoesNotContain("schedule.id.scope", await ChronikAsync("topic config later"), StringComparison.Ordinal); // One partition.
+        Assert.Contains("schedule.id.scope\ttopic\tdefault", await ChronikAsync("topic config later")); // One partition.
     }
 
     [Fact]
