@@ -142,7 +142,7 @@ internal sealed class AzureStore : IVersionedStore, IScannedStore
 #pragma warning disable CA5351 // MD5 is the only checksum that Azure both verifies and stores.
         byte[] checksum = MD5.HashData(content.Span);
 #pragma warning restore CA5351
-        using MemoryStream body = ReadOnlyMemoryStream.Of(content);
+        using ReadOnlyMemoryStream body = new(content);
         BlobUploadOptions options = new()
         {
             Conditions = new BlobRequestConditions { IfNoneMatch = ETag.All },

@@ -66,7 +66,7 @@ internal sealed class S3Store : IVersionedStore, IScannedStore
     public bool TryCreate(string key, ReadOnlyMemory<byte> content, out bool hasVersion, CancellationToken cancellation)
     {
         string checksum = Crc32C.Compute(content.Span).ToString("x8", CultureInfo.InvariantCulture);
-        using MemoryStream body = ReadOnlyMemoryStream.Of(content);
+        using ReadOnlyMemoryStream body = new(content);
         PutObjectRequest request = new()
         {
             BucketName = _bucket,

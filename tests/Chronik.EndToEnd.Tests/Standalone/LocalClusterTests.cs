@@ -32,6 +32,7 @@ public sealed class LocalClusterTests : IDisposable
             Assert.Contains("paused", await RunAsync("status"), StringComparison.Ordinal);
             await RunAsync("resume", "1");
             Assert.Contains("chronik ready: ", await RunAsync("logs", "1"), StringComparison.Ordinal);
+            Assert.Equal(2, File.ReadLines(Path.Combine(_folder, "1", "log")).Count(line => line.Contains("chronik ready: ")));
         }
         finally
         {

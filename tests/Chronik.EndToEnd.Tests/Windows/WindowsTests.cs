@@ -31,7 +31,7 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
         await RunAsync("profile", "use", "own");
         try
         {
-            // The output ends only if the nodes have not inherited its pipe. The rack's name has what cmd.exe would misread.
+            // The output ends only if the nodes have not inherited its pipe. The rack's name has what a shell would misread.
             string up = await LocalAsync("up", "3", "--", "--rack", "\"a & b\"");
             Assert.EndsWith($"bootstrap: {brokers}\r\n", up, StringComparison.Ordinal);
             await ProduceAsync(brokers, Lines(0, 100));

@@ -24,8 +24,6 @@ internal sealed class LocalCommand(TextWriter output, TextWriter errors, Profile
     {
         try
         {
-            // On Unix, a node is started through this hidden command, which replaces the current process by the node.
-            if (args is [LocalProcess.Verb, var log, var program, .. var arguments]) return LocalProcess.Become(log, program, arguments);
             await InvokeAsync(args);
             return ExitCodes.Done;
         }

@@ -24,7 +24,7 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
 
     public string Folder { get; } = Path.Combine(cluster.Folder, id.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>The node's data folder. Absolute, because cmd.exe leaves a current folder that is a UNC path.</summary>
+    /// <summary>The node's data folder.</summary>
     public string DataFolder => Path.GetFullPath(Path.Combine(Folder, "data"));
 
     /// <summary>The file with the node's output.</summary>

@@ -2,17 +2,15 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Chronik.Cli;
 
 /// <summary>
 /// A process that outlives the command that started it. Identified by its id and start time, because the system reuses process ids.
 /// </summary>
-internal sealed partial record LocalProcess(int Id, string StartTime)
+internal sealed record LocalProcess(int Id, string StartTime)
 {
-    /// <summary>The hidden command that starts a node on Unix; see <see cref="Become"/>.</summary>
-    public const string Verb = "become";
-
     private const int StartTimeField = 19; // In /proc/ID/stat, counted from the state, which follows the program's name.
 
     public bool IsRunning => StartTimeOf(Id) == StartTime;
@@ -25,11 +23,27 @@ internal sealed partial record LocalProcess(int Id, string StartTime)
         string? otherExecutable = Environment.GetEnvironmentVariable("CHRONIK");
         string[] nodeCommand =
             otherExecutable is { Length: > 0 } ? [otherExecutable, .. arguments] : [executable, .. assemblyArgument, .. arguments];
-        ProcessStartInfo start = OperatingSystem.IsWindows()
-            ? WindowsShell.StartInfo(nodeCommand, log)
-            : new ProcessStartInfo(executable, [.. assemblyArgument, LocalCommand.Name, Verb, log, .. nodeCommand]);
-        using Process process = Process.Start(start)!;
-        return new LocalProcess(process.Id, StartTimeOf(process.Id));
+        using SafeFileHandle nothing = File.OpenNullHandle();
+        using FileStream output = new(log, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+        ProcessStartInfo start = new(nodeCommand[0], nodeCommand[1..])
+        {
+            // Ctrl-C in this terminal must not end the node. On Windows, it gets a hidden console of its own.
+            StartDetached = !OperatingSystem.IsWindows(),
+            CreateNoWindow = OperatingSystem.IsWindows(),
+            StandardInputHandle = nothing,
+            StandardOutputHandle = output.SafeFileHandle,
+            StandardErrorHandle = output.SafeFileHandle,
+            InheritedHandles = [], // Otherwise a script that reads our output would wait until the node ends.
+        };
+        try
+        {
+            int id = Process.StartAndForget(start);
+            return new LocalProcess(id, StartTimeOf(id));
+        }
+        catch (Win32Exception e)
+        {
+            throw new CommandException($"{start.FileName} cannot be started: {Marshal.GetPInvokeErrorMessage(e.NativeErrorCode)}");
+        }
     }
 
     /// <summary>Reads the process from a file; null if the process has ended.</summary>
@@ -41,29 +55,13 @@ internal sealed partial record LocalProcess(int Id, string StartTime)
         return process.IsRunning ? process : null;
     }
 
-    /// <summary>
-    /// Replaces this process by another program that writes to a file. First leaves the terminal, so that Ctrl-C there does not end the
-    /// program.
-    /// </summary>
-    public static int Become(string log, string program, string[] arguments)
-    {
-        _ = StartNewSession();
-        using FileStream nothing = new("/dev/null", FileMode.Open, FileAccess.Read);
-        using FileStream output = new(log, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
-        _ = Redirect(nothing.SafeFileHandle, 0); // stdin
-        _ = Redirect(output.SafeFileHandle, 1); // stdout
-        _ = Redirect(output.SafeFileHandle, 2); // stderr
-        _ = ReplaceProcess(program, [program, .. arguments, null]); // Returns only if it fails. Null ends the list of arguments.
-        throw new CommandException($"{program} cannot be started: {Marshal.GetLastPInvokeErrorMessage()}");
-    }
-
     public void Write(string file) => File.WriteAllText(file, $"{Id}\n{StartTime}\n");
 
     /// <summary>Ends the process without a warning, like a crash.</summary>
     public void Kill()
     {
         using Process process = Process.GetProcessById(Id);
-        process.Kill(entireProcessTree: OperatingSystem.IsWindows()); // On Windows, this process is the shell that runs the node.
+        process.Kill(entireProcessTree: OperatingSystem.IsWindows()); // There, a script in CHRONIK stays as the parent of its node.
     }
 
     /// <summary>Asks the process to end. Windows can only kill it, which loses nothing: acknowledged records are on disk.</summary>
@@ -114,13 +112,4 @@ internal sealed partial record LocalProcess(int Id, string StartTime)
         using Process kill = Process.Start("/bin/sh", ["-c", $"kill -{name} {Id}"]);
         kill.WaitForExit();
     }
-
-    [LibraryImport("libc", EntryPoint = "setsid")]
-    private static partial int StartNewSession();
-
-    [LibraryImport("libc", EntryPoint = "dup2")]
-    private static partial int Redirect(SafeHandle file, int number);
-
-    [LibraryImport("libc", EntryPoint = "execvp", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int ReplaceProcess(string program, string?[] arguments);
 }
