@@ -117,7 +117,7 @@ public static class ChronikHostingExtensions
     /// <summary>
     /// Adds a background service that reads a topic as a queue, in a share group. It needs no actor system. When the host stops, running
     /// jobs may finish within its ShutdownTimeout. The health check "chronik-queues" reports whether all queues are read. An error that no
-    /// retry cures stops the host, with exit code 1.
+    /// retry cures stops the host, whose Run then throws it.
     /// </summary>
     /// <typeparam name="T">The type of the values: string, byte[], JSON, or a type whose serializer is a singleton service.</typeparam>
     /// <param name="services">The application's services.</param>

@@ -8,7 +8,7 @@ using Completion = System.Threading.Tasks.Task;
 namespace Chronik.Testing.Xunit;
 
 /// <summary>
-/// A fixture with a broker that several tests share: those of a class, of a collection or, with xunit 3, of an assembly. Use different
+/// A fixture with a broker that several tests share: those of a class, of a collection or, with xunit.v3, of an assembly. Use different
 /// topics and groups in each test.
 /// </summary>
 public class ChronikFixture : global::Xunit.IAsyncLifetime

@@ -20,7 +20,7 @@ public sealed class ChronikClientBuilder
 
     /// <summary>
     /// Adds a background service that handles a topic's records as jobs. A new group starts at the oldest record, pauses between attempts,
-    /// and keeps failed jobs in the topic dlq.TOPIC. An error that no retry cures stops the host, with exit code 1.
+    /// and keeps failed jobs in the topic dlq.TOPIC. An error that no retry cures stops the host, whose Run then throws it.
     /// </summary>
     /// <typeparam name="T">
     /// The type of the values; one for each topic and group. For a derived type, records of its siblings are done without the handler.
@@ -52,7 +52,7 @@ public sealed class ChronikClientBuilder
     /// <summary>
     /// Adds a background service that gives all committed records of a topic to this instance: one at a time, in each partition's order.
     /// It has no group, so each start reads the topic again. It is Unhealthy until it has caught up, and <see cref="IBroadcasts"/> can
-    /// wait for that. A failed record is retried. An error that no retry cures stops the host, with exit code 1.
+    /// wait for that. A failed record is retried. An error that no retry cures stops the host, whose Run then throws it.
     /// </summary>
     /// <typeparam name="T">The type of the values. For a derived type, records of its siblings are skipped.</typeparam>
     /// <typeparam name="THandler">It is a singleton, so it can be the cache, unless you register it yourself.</typeparam>
