@@ -141,6 +141,8 @@ public sealed class ObjectStoreTests
         await fresh.Node.Restore.RestoreAsync(validateOnly: false);
         Partition restored = await ServedAsync(fresh, "orders");
         Partition target = await ServedAsync(fresh, "due");
+        // A new leader leaves a schedule out until it has looked at the log.
+        await Eventually.GetAsync(() => restored.DescribeSendersAsync(0), senders => senders is [_, ..]);
         Assert.Contains("schedule.resume.at", (await restored.DescribeSendersAsync(0))!.Single().Problem, StringComparison.Ordinal);
         await ConfigureAsync(fresh, resume);
         await Eventually.TrueAsync(() => NodeFixture.Values(target) is ["tea"]);
