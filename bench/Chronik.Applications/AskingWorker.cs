@@ -13,7 +13,7 @@ internal static class AskingWorker
 
     private static async Task AskAsync(Job<string> job, CancellationToken cancellationToken)
     {
-        await Console.Out.WriteLineAsync(job.Value, cancellationToken);
+        await Console.Out.WriteLineAsync(job.Value, CancellationToken.None);
         if (await Console.In.ReadLineAsync(CancellationToken.None) != "ok") throw new InvalidOperationException($"{job.Value} has failed");
     }
 }
