@@ -1,5 +1,7 @@
 using Chronik.Client;
+using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Protocol.Messages;
 
 namespace Chronik.Admin;
 
@@ -8,6 +10,14 @@ internal sealed record GroupPosition(GroupEntry Group, TopicPartition Partition,
 {
     public string CommandToMove(long offset) => ShellCommand.LineWithName(
         ["group", "reset"], Group.Group, "--topic", Partition.Topic, "-p", $"{Partition.Partition}", "--to", $"{offset}", "--execute");
+
+    /// <summary>Call it before a list that must be complete: no broker lists the groups of a partition that has no leader.</summary>
+    /// <exception cref="ClientException">A partition of the offsets' topic still has no leader.</exception>
+    public static async Task AwaitCoordinatorsAsync(KafkaCluster cluster)
+    {
+        MetadataResponse.MetadataResponseTopic offsets = (await cluster.MetadataAsync([TopicNames.ConsumerOffsets])).Topics[0];
+        if (offsets.ErrorCode == 0) await cluster.TopicAsync(TopicNames.ConsumerOffsets, offsets.ChoosePartitions(named: null));
+    }
 
     /// <summary>The positions of all groups of a cluster in some topics, sorted by group.</summary>
     /// <param name="refused">Is told of each group whose offsets are refused, or are not all known at the moment.</param>

@@ -57,7 +57,7 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
         Option<string> throttle = new("--throttle") { Description = "The most to copy in a second, such as 50MB", HelpName = "SIZE" };
         Option<bool> skipDeleted = new("--skip-deleted")
         {
-            Description = "Go on after records that the source has deleted, also if a group here has not read them",
+            Description = "Go on after records that the source has deleted, and delete all earlier ones, also if a group here needs them",
         };
         Command command = new("run", "Copies topics, and follows them until they are finished. It may be stopped and started again")
         {
@@ -128,7 +128,7 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
     {
         Argument<string> group = new("GROUP") { Description = "A group of the source, whose consumers have stopped" };
         Option<bool> noVerify = NoVerify(SkipsDoubtful);
-        Command command = new("group", "Copies a group's offsets, so that it continues here at its next record") { group, noVerify };
+        Command command = new("group", "Copies a group's settings and offsets, so that it continues here") { group, noVerify };
         return WithAction(command, async (session, clusters) =>
         {
             GroupImport import = new(clusters, session.Get(group), VerifierOf(session, clusters, noVerify), session.PrintNote);

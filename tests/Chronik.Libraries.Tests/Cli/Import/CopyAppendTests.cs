@@ -38,8 +38,18 @@ public sealed class CopyAppendTests
     [Fact]
     public void A_full_answer_does_not_extend_the_copy_into_the_sources_first_batch()
     {
-        _copy.Position = 5;
+        (_copy.Position, _copy.DeletableTo) = (5, 5);
         Assert.False(CopyAppend.Of(_copy, Fetched([], start: 5)).Changes(_copy));
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(3, 3)]
+    [InlineData(7, 5)]
+    public void The_copy_follows_a_deletion_only_as_far_as_the_importer_allows(long deletableTo, long start)
+    {
+        (_copy.End, _copy.Position, _copy.DeletableTo) = (9, 9, deletableTo);
+        Assert.Equal(start, CopyAppend.Of(_copy, Fetched([], start: 5)).Start);
     }
 
     [Fact]

@@ -226,6 +226,22 @@ public sealed class ImportAccessTests(BrokerFixture cli) : IClassFixture<BrokerF
         await cli.RefusedAsync($"import restart wages {From} {here}", "audit.*which a restart must check");
     }
 
+    [Fact]
+    public async Task A_group_whose_settings_are_refused_moves_unless_it_is_a_share_group()
+    {
+        await ThereAsync("topic create jobs -p 1");
+        await _source.ProduceAsync("jobs", key: null, "a");
+        await using RunningImport running = Import("jobs --no-acls");
+        await AppearsAsync("jobs");
+        await ThereAsync("consume jobs --group readers");
+        await ThereAsync("group config workers share.auto.offset.reset=earliest");
+        await ThereAsync("consume jobs --share-group workers -n 1");
+        foreach (string group in (string[])["readers", "workers"]) await ThereAsync($"acl allow mover --operation Read --group {group}");
+
+        Assert.Equal("jobs\t0\t1\tcopied\n", await HereAsync($"import group readers {From}"));
+        await cli.RefusedAsync($"import group workers {From} -b {_target.BootstrapServers}", "needs DescribeConfigs on the group");
+    }
+
     private static Task<ChronikBroker> StartAsync(string superUser, string[] users, bool isOpen = true) =>
         ChronikBroker.StartAsync(options =>
         {

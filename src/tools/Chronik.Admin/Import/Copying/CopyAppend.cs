@@ -42,8 +42,9 @@ internal readonly record struct CopyAppend(ReadOnlyMemory<byte> Batches, long St
         }
 
         // The source may begin inside a batch, which is copied whole. So only an empty source moves the copy's end by its start.
-        if (fetched.LogStartOffset == fetched.HighWatermark && fetched.LogStartOffset == position) end = position;
-        long start = fetched.LogStartOffset <= end ? fetched.LogStartOffset : copy.Start;
+        long deletedTo = Math.Min(fetched.LogStartOffset, copy.DeletableTo);
+        if (deletedTo == fetched.HighWatermark && deletedTo == position) end = position;
+        long start = deletedTo <= end ? deletedTo : copy.Start;
         return new CopyAppend(bytes[..kept], start, end, position);
     }
 

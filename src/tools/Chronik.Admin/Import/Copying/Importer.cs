@@ -51,6 +51,7 @@ internal sealed class Importer(ImportClusters clusters, RunOptions options, IImp
     private readonly Dictionary<string, Deadline> _missingUntil = [];
     private readonly Dictionary<TopicPartition, MissedOffsets> _reportedSkips = []; // A failed append finds the same offsets again.
     private readonly TombstoneWatch _tombstones = new(clusters, observer.Note);
+    private readonly SourceDeletions _deletions = new(clusters, observer.Note);
     private Deadline _skipAt;
     private bool _hasAllRoutes;
     private bool _isGrowthRefused;
@@ -83,6 +84,7 @@ internal sealed class Importer(ImportClusters clusters, RunOptions options, IImp
 
             if (_active.Count == 0) return;
             problem = await TrySkipMissedAsync([.. lanes.Copies.Where(copy => copy is { Missed: not null, StopReason: null })]) ?? problem;
+            await _deletions.FollowAsync(lanes.Copies);
             observer.Progressed(ProgressOf([.. lanes.Copies], rate.Bytes, problem));
             await Task.Delay(Tick, clusters.Stop);
         }
@@ -101,10 +103,14 @@ internal sealed class Importer(ImportClusters clusters, RunOptions options, IImp
     /// <summary>Returns a failure; null if there is none. It may take the whole timeout, so the other topics get a turn after it.</summary>
     private async Task<string?> TrySkipMissedAsync(PartitionCopy[] copies)
     {
-        if (!_skipAt.HasPassed) return null;
+        if (copies.Length == 0 || !_skipAt.HasPassed) return null;
         try
         {
-            if (!options.SkipsDeleted) await MissedRecords.StopIfNeededAsync(clusters, copies);
+            if (!options.SkipsDeleted)
+            {
+                await GroupPosition.AwaitCoordinatorsAsync(clusters.Target);
+                await MissedRecords.StopIfNeededAsync(clusters, copies);
+            }
         }
         catch (Exception e) when (e is ClientException or ConnectionLostException)
         {
@@ -117,6 +123,7 @@ internal sealed class Importer(ImportClusters clusters, RunOptions options, IImp
             bool isNews = copy.Missed!.First > 0 && _reportedSkips.GetValueOrDefault(copy.Name) != copy.Missed;
             if (isNews) observer.Note($"{copy.Name}: {copy.Missed}. The copy goes on after them, and deletes its earlier records, too");
             _reportedSkips[copy.Name] = copy.Missed;
+            copy.DeletableTo = copy.Missed.Next;
             copy.Missed = null;
         }
 

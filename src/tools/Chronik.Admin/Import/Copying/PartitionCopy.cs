@@ -33,6 +33,9 @@ internal sealed class PartitionCopy(ImportRoute route)
 
     public long End { get; set; }
 
+    /// <summary>The copy follows the source's deletions only up to this offset. The importer raises it, and the lane reads it.</summary>
+    public long DeletableTo { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>The next offset to fetch. It is beyond <see cref="End"/> while the offsets in between have nothing to copy.</summary>
     public long Position { get; set; }
 

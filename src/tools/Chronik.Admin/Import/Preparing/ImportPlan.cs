@@ -36,7 +36,7 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
         IReadOnlyList<PlannedTopic> planned = await PlanTopicsAsync(topics);
         IReadOnlyList<SourceGroup> groups =
             await TryAsync("groups", () => SourceGroup.ListAsync(clusters, topics.Select(one => one.Name), _notes.Add));
-        Note(groups.Where(one => one.IsShared).Select(one => one.Group), "a share group brings only its start offsets, and no settings");
+        Note(groups.Where(one => one.IsShared).Select(one => one.Group), "a share group brings its settings, but only its start offsets");
 
         bool hasSchemas = topics.Any(topic => topic.Name == TopicNames.Schemas);
         if (!hasSchemas && !hasNoteOnSchemas) _notes.Add($"schemas: the source shows no topic {TopicNames.Schemas}, so none are copied");

@@ -8,7 +8,7 @@ namespace Chronik.Admin;
 /// <param name="Kept">The offset that the group had here already, and keeps; null if it had none.</param>
 internal sealed record ImportedOffset(string Topic, int Partition, long Offset, long? Kept);
 
-/// <summary>Copies the offsets of a stopped group. It never replaces an offset that the group has here.</summary>
+/// <summary>Copies the settings and the offsets of a stopped group. It replaces none that the group has here.</summary>
 /// <param name="verify">Compares a compacted topic whose copy may have missed a tombstone; null to skip that.</param>
 internal sealed class GroupImport(ImportClusters clusters, string group, VerifyTopic? verify, Action<string> note)
 {
@@ -18,7 +18,7 @@ internal sealed class GroupImport(ImportClusters clusters, string group, VerifyT
         $"{group}: the group still runs at the source. Stop its consumers first. A killed one counts until its session expires.");
 
     /// <param name="topics">Null for all imported topics in which the group has offsets.</param>
-    /// <exception cref="ClientException">The group runs, or could not continue at its exact records.</exception>
+    /// <exception cref="ClientException">The group runs, would lack a setting, or could not continue at its exact records.</exception>
     public async Task<IReadOnlyList<ImportedOffset>> RunAsync(IReadOnlyList<ImportStatus>? topics = null)
     {
         Commits commits = await ReadSourceAsync();
@@ -42,6 +42,8 @@ internal sealed class GroupImport(ImportClusters clusters, string group, VerifyT
             offsets.Add(offset);
         }
 
+        // The settings come first, because a group with offsets counts as moved.
+        await new GroupSettingsImport(clusters, group, note).RunAsync(commits.IsShared);
         if (offsets.Find(one => one.Kept > one.Offset) is { } ahead)
         {
             note($"{group} is ahead here. If it was started before its offsets were copied, it has skipped records, such as the offsets "

@@ -1,5 +1,4 @@
 using Chronik.Client;
-using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 
@@ -53,9 +52,7 @@ internal sealed class ImportRestart(ImportClusters clusters, string name, Action
     /// <summary>A running consumer has read more than it has committed, so its position is unknown.</summary>
     private async Task<IReadOnlyList<GroupPosition>> ListPositionsAsync()
     {
-        // No broker lists the groups of a partition that has no leader.
-        MetadataResponse.MetadataResponseTopic offsets = (await clusters.Target.MetadataAsync([TopicNames.ConsumerOffsets])).Topics[0];
-        if (offsets.ErrorCode == 0) await clusters.Target.TopicAsync(TopicNames.ConsumerOffsets, offsets.ChoosePartitions(named: null));
+        await GroupPosition.AwaitCoordinatorsAsync(clusters.Target);
         IReadOnlyList<GroupEntry> groups = await GroupListing.ListAsync(clusters.Target);
         IReadOnlyList<GroupPosition> positions = await GroupPosition.ListAsync(clusters.Target, groups, [name], (group, error) =>
             throw Refusal.Of(group, error, "this cluster does not show the group's offsets, which a restart must check"));
