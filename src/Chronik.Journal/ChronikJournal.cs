@@ -38,6 +38,7 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
             await Task.WhenAll(highest, index);
             long repaired = Math.Max(await highest, (await index).LastEvent); // A repair may have written fillers meanwhile.
             _gaps.OnRecovery(persistenceId, repaired, snapshot: fromSequenceNr);
+            if (repaired <= fromSequenceNr) _store.Loads.Take(persistenceId); // No replay follows.
             return repaired;
         });
 
@@ -45,13 +46,20 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
         Action<IPersistentRepresentation> recoveryCallback)
     {
+        long? loadedVersion = _store.Loads.Take(persistenceId);
         if (max <= 0) return;
         ActorIndex index = await _store.Indexes.ReadAsync(persistenceId);
 
-        // An earlier incarnation may have saved a snapshot and deleted its events after this recovery loaded an older snapshot. This
-        // recovery then needs the deleted events too, so it ignores DeletedTo.
-        bool hasNewerSnapshot = index.Snapshots.Any(entry => entry.LastEvent >= fromSequenceNr);
-        long from = Math.Max(fromSequenceNr, hasNewerSnapshot ? 1 : index.DeletedTo + 1);
+        // An earlier incarnation may have saved a snapshot and deleted its events after this recovery loaded an older snapshot. With
+        // neither of them, the actor would continue with a wrong state.
+        bool hasMissedSnapshot = index.Snapshots.Any(entry => entry.Id > loadedVersion && entry.LastEvent >= fromSequenceNr);
+        if (hasMissedSnapshot && index.DeletedTo >= fromSequenceNr)
+        {
+            throw new ChronikJournalException(
+                $"Another incarnation of {persistenceId} has saved a snapshot and deleted events during this recovery. Restart the actor.");
+        }
+
+        long from = Math.Max(fromSequenceNr, index.DeletedTo + 1);
         await foreach (StoredEvent stored in _store.Reader.ReadAsync(persistenceId, from, toSequenceNr))
         {
             if (stored.Payload?.Deserialize(_system, stored.Place) is not { } payload) continue;

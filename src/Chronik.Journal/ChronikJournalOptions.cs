@@ -25,7 +25,7 @@ public sealed class ChronikJournalOptions
 
     /// <summary>
     /// Erases deleted events and snapshots, also those that were deleted earlier: the brokers get this time to remove them from all disks
-    /// and the backup. At least 1 second. Null lets queries and Kafka consumers read deleted events.
+    /// and the backup. At least 1 second. Null lets Kafka consumers read deleted events.
     /// </summary>
     public TimeSpan? EraseWithin { get; set; }
 

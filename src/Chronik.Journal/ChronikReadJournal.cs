@@ -13,7 +13,7 @@ namespace Chronik.Journal;
 
 /// <summary>
 /// The queries of Akka.Persistence.Query. An event's <see cref="Sequence"/> is its Kafka offset plus 1. A query starts after the offset
-/// that it is given. Queries by persistence id omit deleted events at once; the others omit them once they are erased.
+/// that it is given. No query returns an event that its actor has deleted.
 /// </summary>
 public sealed class ChronikReadJournal :
     IEventsByPersistenceIdQuery, ICurrentEventsByPersistenceIdQuery, IAllEventsQuery, ICurrentAllEventsQuery,
@@ -88,28 +88,33 @@ public sealed class ChronikReadJournal :
             Sequence { Value: > 0 } sequence => sequence.Value,
             _ => throw new ArgumentException("A query starts at NoOffset, at FromEnd, or at a Sequence from 0 on.", nameof(offset)),
         };
-        return SourceOf(() => _store.Events.ScanAsync(from, isLive, select, interest));
+        return SourceOf(() => _store.Events.ScanAsync(from, isLive, select, interest, NewHider()));
     }
+
+    private PageEditor<FoundEvent> NewHider() => new DeletedEvents(_store.Snapshots).HideAsync;
 
     private async IAsyncEnumerable<FoundEvent> ScanLastAsync(
         int count, bool isLive, RecordSelector<FoundEvent> select, Interest? interest,
         [EnumeratorCancellation] CancellationToken cancel = default)
     {
-        long? from = await StartOfLastAsync(count, select, interest, cancel);
-        await foreach (FoundEvent found in _store.Events.ScanAsync(from, isLive, select, interest, cancel)) yield return found;
+        PageEditor<FoundEvent> hide = NewHider();
+        long? from = await StartOfLastAsync(count, select, interest, hide, cancel);
+        await foreach (FoundEvent found in _store.Events.ScanAsync(from, isLive, select, interest, hide, cancel)) yield return found;
     }
 
     /// <summary>
     /// The offset at which the last <c>count</c> matching events begin; null if there are fewer. Reads backwards from the topic's end, in
     /// windows that double in width.
     /// </summary>
-    private async Task<long?> StartOfLastAsync(int count, RecordSelector<FoundEvent> select, Interest? interest, CancellationToken cancel)
+    private async Task<long?> StartOfLastAsync(
+        int count, RecordSelector<FoundEvent> select, Interest? interest, PageEditor<FoundEvent> hide, CancellationToken cancel)
     {
         long end = await _store.Events.ReadEndOffsetAsync();
         long width = count;
         while (end > 0)
         {
-            List<long> last = await _store.Events.RangeAsync(Math.Max(0, end - width), end, mayStartLater: true, select, interest, cancel)
+            List<long> last = await _store.Events
+                .RangeAsync(Math.Max(0, end - width), end, mayStartLater: true, select, interest, hide, cancel)
                 .Where(found => found.Event is not { Payload: null }) // A record without a payload only uses up a sequence number.
                 .Select(found => found.Offset)
                 .TakeLast(count)
@@ -140,8 +145,8 @@ public sealed class ChronikReadJournal :
     {
         long deletedTo = (await _store.Indexes.ReadAsync(persistenceId)).DeletedTo;
         (long highest, long erasedTo) = await _store.Reader.StateAsync(persistenceId);
-        // A deletion beyond the last event means that events were lost. Ignore the deletion, which the actor's next recovery repairs.
-        if (deletedTo > highest) deletedTo = 0;
+        // A deletion beyond the last event means that events were lost. The actor's next recovery undoes it, and reuses those numbers.
+        deletedTo = Math.Min(deletedTo, highest);
         bool isFromStart = from <= 1;
         // The caller may have read events that are gone. The actor would reuse their numbers, and this query would miss the new events.
         if (!isFromStart && from - 1 > highest && await _store.Events.IsTruncatedAsync())
@@ -149,7 +154,9 @@ public sealed class ChronikReadJournal :
         if (!isLive) to = Math.Min(to, highest);
         from = Math.Max(from, Math.Max(deletedTo, erasedTo) + 1);
         ReadPurpose purpose = isFromStart ? ReadPurpose.QueryFromStart : ReadPurpose.ContinuedQuery;
-        await foreach (FoundEvent found in _store.Reader.FindAsync(persistenceId, from, to, isLive, purpose, cancel)) yield return found;
+        PageEditor<FoundEvent>? hide = isLive ? NewHider() : null; // Only a live query gets events that were written after the lookup.
+        await foreach (FoundEvent found in _store.Reader.FindAsync(persistenceId, from, to, isLive, purpose, hide, cancel))
+            yield return found;
     }
 }
 

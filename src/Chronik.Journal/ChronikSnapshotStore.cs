@@ -26,6 +26,7 @@ internal sealed class ChronikSnapshotStore(Config section) : SnapshotStore
         while (true)
         {
             ActorIndex index = await _store.Indexes.RepairAsync(persistenceId);
+            _store.Loads.Note(persistenceId, index.Version);
             SnapshotEntry? entry = index.Snapshots.Where(saved => Matches(saved, criteria)).MaxBy(saved => saved.SequenceNr);
             if (entry is null) return null;
             if (entry == missing)

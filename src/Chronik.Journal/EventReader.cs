@@ -99,18 +99,19 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
 
     /// <summary>Fails at an event that is missing, erased or unreadable.</summary>
     public IAsyncEnumerable<StoredEvent> ReadAsync(string persistenceId, long from, long to, CancellationToken cancel = default) =>
-        FindAsync(persistenceId, from, to, isLive: false, ReadPurpose.Recovery, cancel).Select(found => found.EventOrThrow());
+        FindAsync(persistenceId, from, to, isLive: false, ReadPurpose.Recovery, edit: null, cancel).Select(found => found.EventOrThrow());
 
     /// <param name="from">The first sequence number; at least 1.</param>
     /// <param name="isLive">True to wait for new events. Otherwise <paramref name="to"/> must exist.</param>
     public async IAsyncEnumerable<FoundEvent> FindAsync(
-        string persistenceId, long from, long to, bool isLive, ReadPurpose purpose, [EnumeratorCancellation] CancellationToken cancel)
+        string persistenceId, long from, long to, bool isLive, ReadPurpose purpose, PageEditor<FoundEvent>? edit,
+        [EnumeratorCancellation] CancellationToken cancel)
     {
         bool mayStartLater = purpose == ReadPurpose.QueryFromStart;
         while (from <= to)
         {
             long expected = from;
-            await foreach (FoundEvent found in RecordsAsync(persistenceId, from, isLive, cancel))
+            await foreach (FoundEvent found in RecordsAsync(persistenceId, from, isLive, edit, cancel))
             {
                 if (found.SequenceNr < from) continue;
                 if (mayStartLater) expected = found.SequenceNr;
@@ -162,7 +163,7 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
     }
 
     private async IAsyncEnumerable<FoundEvent> RecordsAsync(
-        string persistenceId, long from, bool isLive, [EnumeratorCancellation] CancellationToken cancel)
+        string persistenceId, long from, bool isLive, PageEditor<FoundEvent>? edit, [EnumeratorCancellation] CancellationToken cancel)
     {
         byte[] key = StoredEvent.KeyOf(persistenceId);
         long version = from == 1 ? 0 : from; // Version 0 also finds the records before a foreign tombstone.
@@ -170,13 +171,15 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
         do
         {
             page = await topic.ReadAsync(KeyQueryKind.Records, key, page?.Next ?? 0, page is null ? version : 0);
-            foreach (FoundEvent found in page.Select<FoundEvent>(long.MaxValue, Find)) yield return found;
+            List<FoundEvent> events = page.Select<FoundEvent>(long.MaxValue, Find);
+            if (edit is not null) await edit(events);
+            foreach (FoundEvent found in events) yield return found;
         }
         while (page.Next is not null);
 
         if (!isLive) yield break;
         long highest = page.Version;
-        await foreach (FoundEvent found in topic.ScanAsync(page.End, isLive, FindOwn, new(key, IsTag: false), cancel))
+        await foreach (FoundEvent found in topic.ScanAsync<FoundEvent>(page.End, isLive, FindOwn, new(key, IsTag: false), edit, cancel))
         {
             // The actor reuses the numbers of deleted records. The caller would skip its new events as already read.
             if (found.SequenceNr <= highest) throw MissingError(persistenceId, highest);

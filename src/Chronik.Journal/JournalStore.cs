@@ -10,6 +10,8 @@ namespace Chronik.Journal;
 /// <summary>The topics of one journal, for its three plugins. It connects at its first use.</summary>
 internal sealed record JournalStore(JournalTopic Events, JournalTopic Snapshots, EventReader Reader, ActorIndexes Indexes)
 {
+    public SnapshotLoads Loads { get; } = new();
+
     public static JournalStore Of(ActorSystem system, JournalSettings settings) => system.WithExtension<Stores, Id>().Of(settings);
 
     /// <summary>Creates or checks the topics. If the cluster does not answer, the first use tries again.</summary>

@@ -8,7 +8,7 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Journal;
 
 /// <summary>A record of the events' topic.</summary>
-/// <param name="Payload">Null if the record only fills the number of a rejected event.</param>
+/// <param name="Payload">Null if the record only fills the number of a rejected event, or if a query hides the event.</param>
 internal sealed record StoredEvent(
     RecordPlace Place, string PersistenceId, long SequenceNr, long Ticks, StoredPayload? Payload, string AdapterManifest, string Writer,
     string[] Tags)

@@ -7,6 +7,9 @@ namespace Chronik.Journal;
 /// <summary>The key or the tag of all records that a scan wants.</summary>
 internal sealed record Interest(byte[] Bytes, bool IsTag);
 
+/// <summary>May replace the items of one page of a scan, before the scan passes them on.</summary>
+internal delegate Task PageEditor<T>(List<T> page);
+
 /// <summary>Reads a topic in its order: through the broker's indexes where they help, and else by fetching it.</summary>
 internal static class TopicScans
 {
@@ -18,7 +21,7 @@ internal static class TopicScans
     /// <param name="isLive">True to wait for new records; false to end at the log's current end.</param>
     /// <param name="interest">Null if <paramref name="select"/> may want any record.</param>
     public static async IAsyncEnumerable<T> ScanAsync<T>(
-        this JournalTopic topic, long? from, bool isLive, RecordSelector<T> select, Interest? interest = null,
+        this JournalTopic topic, long? from, bool isLive, RecordSelector<T> select, Interest? interest = null, PageEditor<T>? edit = null,
         [EnumeratorCancellation] CancellationToken cancel = default)
         where T : class
     {
@@ -28,11 +31,13 @@ internal static class TopicScans
             long end = await topic.ReadEndOffsetAsync();
             if (isLive && next > end) throw TopicClient.OutOfRange(topic.Name, next);
             using LiveReader.Listener? live = isLive ? topic.Live.Join(interest?.Bytes, end) : null;
-            await foreach (T item in topic.RangeAsync(next, live?.From ?? end, mayStartLater, select, interest, cancel)) yield return item;
+            await foreach (T item in topic.RangeAsync(next, live?.From ?? end, mayStartLater, select, interest, edit, cancel))
+                yield return item;
             if (live is null) yield break;
             while (await live.NextAsync(cancel) is { } fetched)
             {
                 (List<T> items, next) = TopicClient.Select(fetched with { From = Math.Max(next, fetched.From) }, long.MaxValue, select);
+                if (edit is not null) await edit(items);
                 foreach (T item in items) yield return item;
             }
 
@@ -61,7 +66,7 @@ internal static class TopicScans
     /// <summary>Reads up to, but without, <paramref name="end"/>. Opens a connection of its own only if it must fetch.</summary>
     /// <param name="mayStartLater">True to skip records that were deleted before the first read. A later gap always fails.</param>
     public static async IAsyncEnumerable<T> RangeAsync<T>(
-        this JournalTopic topic, long from, long end, bool mayStartLater, RecordSelector<T> select, Interest? interest,
+        this JournalTopic topic, long from, long end, bool mayStartLater, RecordSelector<T> select, Interest? interest, PageEditor<T>? edit,
         [EnumeratorCancellation] CancellationToken cancel)
     {
         using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(topic.StopToken, cancel);
@@ -93,6 +98,7 @@ internal static class TopicScans
             }
 
             mayStartLater = false;
+            if (edit is not null) await edit(items);
             foreach (T item in items) yield return item;
         }
     }

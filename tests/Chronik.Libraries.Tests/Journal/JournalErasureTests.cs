@@ -14,7 +14,7 @@ public sealed class JournalErasureTests(JournalFixture shop) : OwnJournal(shop)
         await StartAsync();
         await WriteSaveAndDeleteAsync();
         await (await OpenAsync("ben")).WriteAsync("#t");
-        Assert.Equal("#t b c #t", await WordsAsync());
+        Assert.Equal("#t b c #t", await StoredWordsAsync(Shop.Broker));
 
         await StartAsync(Erases);
         await UntilEventsAreAsync("c #t");
@@ -66,7 +66,7 @@ public sealed class JournalErasureTests(JournalFixture shop) : OwnJournal(shop)
         await broker.CreateTopicAsync($"{Name}-snapshots", 1, copied);
         await StartAsync(Erases, broker);
         await WriteSaveAndDeleteAsync();
-        await UntilEventsAreAsync("c");
+        await UntilEventsAreAsync("c", broker);
         DateTime erasedAt = DateTime.UtcNow;
         await broker.DisposeAsync();
         IEnumerable<FileInfo> earlier = store.GetFiles("*", SearchOption.AllDirectories).Where(file => file.LastWriteTimeUtc < erasedAt);
@@ -86,5 +86,10 @@ public sealed class JournalErasureTests(JournalFixture shop) : OwnJournal(shop)
         Assert.IsType<DeleteMessagesSuccess>(await actor.AskAsync(new Notebook.Delete(2)));
     }
 
-    private Task UntilEventsAreAsync(string words) => Eventually.TrueAsync(async () => await WordsAsync() == words, $"only {words} stay");
+    /// <summary>Reads as a Kafka consumer, because a query omits deleted events even before they are erased.</summary>
+    private async Task<string> StoredWordsAsync(ChronikBroker broker) =>
+        string.Join(' ', (await broker.ReadAsync(Events)).Select(record => $"{record.Value}".Trim('"')).Where(word => word.Length > 0));
+
+    private Task UntilEventsAreAsync(string words, ChronikBroker? broker = null) =>
+        Eventually.TrueAsync(async () => await StoredWordsAsync(broker ?? Shop.Broker) == words, $"only {words} stay");
 }

@@ -109,14 +109,28 @@ public sealed class JournalTests(JournalFixture shop) : IClassFixture<JournalFix
     }
 
     [Fact]
-    public async Task A_recovery_that_has_missed_a_snapshot_gets_its_deleted_events()
+    public async Task A_recovery_without_a_snapshot_gets_no_deleted_events()
     {
         Notebook actor = await OpenAsync();
         await actor.WriteAsync("a", "b");
         await actor.AskAsync(new Notebook.Save("ab"));
+        await actor.AskAsync(new Notebook.Delete(1));
+        object first = await Plugin.Ask<object>(asker => new ReplayMessages(1, 2, 1, _id, asker), Notebook.Patience, default);
+        Assert.Equal("b", Assert.IsType<ReplayedMessage>(first).Persistent.Payload);
+    }
+
+    [Fact]
+    public async Task A_recovery_that_has_missed_a_snapshot_and_its_deletion_fails_once()
+    {
+        Notebook actor = await OpenAsync();
+        await actor.WriteAsync("a", "b");
+        IActorRef snapshots = global::Akka.Persistence.Persistence.Instance.Apply(shop.System).SnapshotStoreFor(null);
+        await snapshots.Ask<LoadSnapshotResult>(new LoadSnapshot(_id, SnapshotSelectionCriteria.Latest, long.MaxValue), Notebook.Patience);
+        await actor.AskAsync(new Notebook.Save("ab"));
         await actor.AskAsync(new Notebook.Delete(2));
         object first = await Plugin.Ask<object>(asker => new ReplayMessages(1, 2, 1, _id, asker), Notebook.Patience, default);
-        Assert.Equal("a", Assert.IsType<ReplayedMessage>(first).Persistent.Payload);
+        Assert.Contains("during this recovery", Assert.IsType<ReplayMessagesFailure>(first).Cause.ToString());
+        Assert.Equal("[ab]", await RecoverAsync());
     }
 
     [Fact]
