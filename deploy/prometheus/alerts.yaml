@@ -318,6 +318,14 @@ groups:
           summary: 'The group {{ $labels.group }} has dropped failed or expired records of {{ $labels.topic }}'
           runbook: docs/troubleshooting.md#a-group-drops-records
 
+      # A new leader has no series until its first check of retention.
+      - alert: ChronikGroupHoldsRecords
+        expr: max by (job, group, topic) (max_over_time(chronik_group_held_bytes[15m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The group {{ $labels.group }} keeps records of {{ $labels.topic }} beyond their retention'
+          runbook: docs/troubleshooting.md#a-group-holds-records-back
+
       - alert: ChronikNewDeadLetters
         expr: sum by (job) (increase(chronik_dead_letters_written_total[15m])) > 0
         labels: {severity: ticket}

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
+using Chronik.Admin;
 using Chronik.Metadata;
 using Chronik.WebConsole;
 
@@ -37,6 +38,11 @@ internal static class GroupSeries
     private static readonly GaugeFamily LastDrop = new(
         "chronik_group_last_drop_timestamp_seconds", "seconds", Pair, "When the group dropped the last of these records, in Unix time.");
 
+    private static readonly GaugeFamily Held = new(
+        "chronik_group_held_bytes", "bytes", Pair,
+        "Bytes of the partitions that this node leads which outlast the default retention, because the group has not finished them. "
+        + "The group chronik.letters.TOPIC stands for open dead letters. No series without any.");
+
     private static readonly GaugeFamily Omitted = new(
         "chronik_group_lags_omitted", "pairs", ["reason"],
         "Pairs of a group and a topic without series, by reason: limit (too many), acl (the caller may not describe both).");
@@ -49,7 +55,13 @@ internal static class GroupSeries
         "chronik_group_rebalance_repeats", "rebalances", ["group"],
         "How often in a row one client has come back or asked for a rebalance. 0 unless the group rebalances again and again.");
 
-    public static IReadOnlyList<GaugeFamily> All { get; } = [Records, Age, Stalled, Dropped, LastDrop, Omitted, Rebalances, Repeats];
+    public static IReadOnlyList<GaugeFamily> All { get; } = [Records, Age, Stalled, Dropped, LastDrop, Held, Omitted, Rebalances, Repeats];
+
+    /// <param name="held">The largest come first.</param>
+    /// <param name="sees">Whether the caller may see a group or a topic.</param>
+    public static void WriteHeld(IBufferWriter<byte> target, IEnumerable<HeldRecords> held, Func<AclResourceType, string, bool> sees) =>
+        Held.Write(target, held.Where(one => sees(AclResourceType.Group, one.Group) && sees(AclResourceType.Topic, one.Topic))
+            .Take(PairsMax).Select(one => (LabelsOf(one.Group, one.Topic), (long?)one.Bytes)));
 
     /// <param name="groups">The worst group comes first.</param>
     /// <param name="sees">Whether the caller may see a group.</param>
@@ -70,7 +82,7 @@ internal static class GroupSeries
         ILookup<bool, GroupLag> byVisibility =
             lags.ToLookup(lag => sees(AclResourceType.Group, lag.Group) && sees(AclResourceType.Topic, lag.Topic));
         (string Labels, GroupLag Lag)[] shown =
-            [.. byVisibility[true].Take(PairsMax).Select(lag => ($"group=\"{LabelOf(lag.Group)}\",topic=\"{lag.Topic}\"", lag))];
+            [.. byVisibility[true].Take(PairsMax).Select(lag => (LabelsOf(lag.Group, lag.Topic), lag))];
         Records.Write(target, shown.Select(series => (series.Labels, series.Lag.Records)));
         Age.Write(target, shown.Select(series => (series.Labels, series.Lag.AgeMs / 1000)));
         Stalled.Write(target, shown.Select(series => (series.Labels, series.Lag.StalledMs / 1000)));
@@ -84,6 +96,8 @@ internal static class GroupSeries
         int forbidden = byVisibility[false].Count();
         Omitted.Write(target, [("reason=\"limit\"", overLimit), ("reason=\"acl\"", forbidden)]);
     }
+
+    private static string LabelsOf(string group, string topic) => $"group=\"{LabelOf(group)}\",topic=\"{topic}\"";
 
     /// <summary>Clients choose any text as a group's name. Names of topics need no such care.</summary>
     private static string LabelOf(string group)

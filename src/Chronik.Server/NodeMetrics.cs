@@ -128,6 +128,7 @@ internal sealed class NodeMetrics : IDisposable
         TopicSeries.Write(series, _traffic.Totals(), HttpCaller.Of(context).Sees);
         GroupSeries.Write(series, _groups.Latest(), HttpCaller.Of(context).Sees);
         GroupSeries.WriteRebalances(series, _groups.LatestRebalances(), HttpCaller.Of(context).Sees);
+        GroupSeries.WriteHeld(series, BlockedList.HeldOn(_node), HttpCaller.Of(context).Sees);
         if (_node.Controller == _node.Id) RiskSeries.Write(series, new TopicRisks(_node.Metadata, _node.Settings).All());
 
         if (await _meters.ReadAsync().ConfigureAwait(false) is { } measured) series.Write(measured);

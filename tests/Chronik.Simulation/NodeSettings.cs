@@ -17,12 +17,12 @@ internal static class NodeSettings
     {
         Dictionary<string, string> defaults = new()
         {
-            ["log.retention.ms"] = "-1",
             ["log.cleaner.delete.retention.ms"] = "100",
             ["message.max.bytes"] = $"{Parameters.MaxMessageBytes}",
             ["min.insync.replicas"] = $"{parameters.MinInsyncReplicas}",
             ["durability"] = parameters.IsRelaxed ? "relaxed" : "fsync",
         };
+        if (!parameters.HasDefaultRetention) defaults["log.retention.ms"] = "-1";
         return new BrokerSettings(defaults) { HasObjectStore = parameters.Store is not null, HasRegistry = parameters.HasSchemas };
     }
 

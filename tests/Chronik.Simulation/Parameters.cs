@@ -245,6 +245,9 @@ internal sealed record Parameters
 
     public long RetentionBytes { get; init; } = -1;
 
+    /// <summary>True if no retention is chosen. The clients' timestamps are decades old, so each record expires once it is finished.</summary>
+    public bool HasDefaultRetention { get; init; }
+
     // Faults, by the mean time between two of a kind.
     public long PowerLossEvery { get; init; }
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Chronik.Model;
 using Chronik.Raft;
+using Chronik.Simulation.Checks;
 using Chronik.Simulation.World;
 using Chronik.Storage;
 
@@ -39,7 +40,9 @@ internal sealed class ReplicaObserver
         {
             _entries[entry.Index] = (entry, entry.Payload.Span.ToArray());
             if (entry.Kind != EntryKind.LogStart) continue;
-            _host.Group.ProposedStart = Math.Max(_host.Group.ProposedStart, BinaryPrimitives.ReadInt64LittleEndian(entry.Payload.Span));
+            long start = BinaryPrimitives.ReadInt64LittleEndian(entry.Payload.Span);
+            if (start > Math.Max(_host.Group.ProposedStart, _host.Group.GivenUpTo)) RequireFinished(start);
+            _host.Group.ProposedStart = Math.Max(_host.Group.ProposedStart, start);
             _host.Sim.Used.Add(Feature.Deletion);
         }
     }
@@ -144,5 +147,13 @@ internal sealed class ReplicaObserver
         byte[] bytes = slice.Span.ToArray();
         slice.Release();
         return bytes;
+    }
+
+    /// <summary><see cref="ShareChecker"/> proves that the state of the share group passes only finished records.</summary>
+    private void RequireFinished(long start)
+    {
+        if (_host.View is not { Config: { SparesUnfinished: true, RetentionBytes: < 0 } } view) return;
+        if (view.Shares.Find(ShareClient.GroupId)?.FirstOpenFrom(view.LogStartOffset) is { } open && open.Value < start)
+            throw new SimulationFailure($"group {_host.Check.Name}: the default retention deletes the unfinished job {open}");
     }
 }

@@ -89,6 +89,7 @@ internal sealed class BroadcastReader : IWorker
         await _cluster.CreateTopicsAsync().WaitAsync(connections.Stop);
         await _cluster.TryCreateTopicAsync(connections, _topic, needsSettings: false);
         await fetcher.FetchAsync(_positions.Offsets); // It learns the topic's id first, and so notices if the offsets are of another.
+        if (!_fromEnd) await TopicKeeping.KeepStateAsync(connections, _topic, _log.Warn);
         int[] partitions = [.. Enumerable.Range(0, fetcher.PartitionCount)];
         long start = _fromEnd ? PartitionOffsets.End : PartitionOffsets.Start;
         Dictionary<int, long> starts = await PartitionOffsets.ListAsync(connections, _topic, partitions, start, isCommitted: true);

@@ -14,7 +14,7 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
 {
     private const int LetterPartitions = 1;
 
-    private static readonly Dictionary<string, string> LetterTopicSettings = new() { [TakesLetters] = "true", ["retention.ms"] = "-1" };
+    private static readonly Dictionary<string, string> LetterTopicSettings = new() { [TakesLetters] = "true" };
 
     private readonly SettingsOwner _group = new(ConfigResourceKind.Group, group);
 

@@ -50,7 +50,11 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         // A RecordRead for another delivery comes from before this actor's restart.
         Receive<RecordRead>(read => read.Delivery == _current, read => Deliver(read.Message));
         Receive<Tick>(_ => WarnOfMissingAck());
-        Receive<Produced>(_ => FinishRecord()); // The record is in the dead-letter topic.
+        Receive<Produced>(_ => // The record is in the dead-letter topic.
+        {
+            KeepLetters();
+            FinishRecord();
+        });
         Receive<Status.Failure>(failure =>
         {
             _log.Error("{0} cannot be written at the moment, trying again: {1}", _deadLetterTopic, failure.Cause.Message);
@@ -72,6 +76,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
     {
         IActorRef self = Self;
         if (_deadLetterTopic is not null) _parentErrors.Listen();
+        KeepLetters();
         _consumer.Start(self.Path.ToStringWithoutAddress());
         // The callback ends this subscription when the application shuts down.
         _cluster.Subscriptions.Add(this, () =>
@@ -167,6 +172,11 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         // An unreadable record has never reached the parent, but counts as one attempt.
         int attempts = Math.Max(1, Failures.CountOf(_group, _topic, Record));
         _deadLetters.Tell(_errorHeader is null ? letter : letter.WithCause(_group, attempts, _errorHeader));
+    }
+
+    private void KeepLetters()
+    {
+        if (_deadLetterTopic is { } letters) _cluster.Subscriptions.KeepLetters(_cluster.Dialer, letters, line => _log.Warning("{0}", line));
     }
 
     private void FinishRecord()

@@ -9,7 +9,10 @@ internal sealed class Subscriptions : ShutdownList
     /// <summary>How long an application may still answer its records when a subscription or a stream ends.</summary>
     public static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
 
+    private static readonly TimeSpan LetterCheckInterval = TimeSpan.FromMinutes(10); // The topic may be created again.
+
     private readonly ConcurrentDictionary<string, Task> _members = new();
+    private readonly ConcurrentDictionary<string, (Task Check, Deadline Next)> _letterTopics = new();
     private int _sources;
 
     public FailedRecords Failures { get; } = new();
@@ -18,6 +21,19 @@ internal sealed class Subscriptions : ShutdownList
     public ParkedMembers Parked { get; } = new();
 
     public string NextSourcePath() => $"/source/{Interlocked.Increment(ref _sources)}";
+
+    /// <summary>Tells the brokers, in the background, that a topic has dead letters. A later call repeats a check that has failed.</summary>
+    public void KeepLetters(IDialer dialer, string topic, Action<string> warn)
+    {
+        if (_letterTopics.TryGetValue(topic, out (Task Check, Deadline Next) last) && !last.Check.IsFaulted && !last.Next.HasPassed) return;
+        Task check = Task.Run(async () =>
+        {
+            using KafkaCluster connections = new(dialer, IDialer.AnswerTimeout, CancellationToken.None);
+            await TopicKeeping.KeepLettersAsync(connections, topic, warn);
+        });
+        _ = check.Quietly();
+        _letterTopics[topic] = (check, Deadline.In(LetterCheckInterval));
+    }
 
     /// <summary>
     /// Runs a group member after the previous member of the same name has ended. If the new member joined earlier, the group would refuse

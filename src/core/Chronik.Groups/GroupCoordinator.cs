@@ -126,8 +126,15 @@ internal sealed class GroupCoordinator : Coordinator
     {
         bool isFirst = _table.Topics is null;
         _table.Topics = topics;
-        if (isFirst) _log.ResumeImages();
-        else _table.TopicsChangedAtMs = _table.Now;
+        if (isFirst)
+        {
+            _log.ResumeImages();
+            return;
+        }
+
+        _table.TopicsChangedAtMs = _table.Now;
+        foreach (Group group in _table.Groups.Values)
+            if (group is { IsDead: false, Membership: ShareMembership share }) share.AdoptAddedPartitions();
     });
 
     /// <summary>The leaders of partitions have answered a <see cref="ShareOrder"/>.</summary>

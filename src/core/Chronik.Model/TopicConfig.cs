@@ -103,6 +103,12 @@ internal sealed record TopicConfig
     /// <summary>True until the node has reached a controller. It serves by these settings, but deletes nothing.</summary>
     internal bool MayBeOutdated { get; init; }
 
+    /// <summary>True if <see cref="RetentionMs"/> was not chosen. It then deletes no unfinished job and no open letter.</summary>
+    internal bool SparesUnfinished { get; init; }
+
+    /// <summary>errors.deadletterqueue.group.enable: the records are dead letters.</summary>
+    internal bool TakesLetters { get; init; }
+
     internal SchemaChecks SchemaChecks { get; init; }
 
     internal KeyIndexMode KeyIndex { get; init; }

@@ -22,6 +22,7 @@ internal enum ReplicaTask
     SaveKeys,
     SaveHeader,
     DeliverRecords,
+    ApplyRetention, // The node has found the records that open dead letters need.
     CheckConfigured, // A leader has waited long enough for its topic's settings.
 }
 

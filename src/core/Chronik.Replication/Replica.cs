@@ -101,7 +101,7 @@ internal sealed class Replica : IStepper
         _keys = new KeyIndexers(_group, _machine, _damage, _transfer, _outbox, _checkpoints);
         _keys.Configure();
         _remote = new RemoteStorage(_group, _machine, this);
-        _retention = new Retention(_group, _leadership, _machine, _purgatory, _remote, this);
+        _retention = new Retention(_group, _leadership, _machine, _purgatory, _remote, Statistics, this);
         _membershipChange = new MembershipChange(_group, _leadership, _followers, this);
         _compaction = new Compaction(_group, _machine, _view, _checkpoints);
         _applier = new Applier(_group, _machine, _leadership, _view, _purgatory, _outbox, _checkpoints);
@@ -166,6 +166,9 @@ internal sealed class Replica : IStepper
                 break;
             case ReplicaTask.DeliverRecords:
                 _deliveries.Senders?.Run();
+                break;
+            case ReplicaTask.ApplyRetention:
+                _retention.Apply(_deliveries.FirstWaiting);
                 break;
             case ReplicaTask.IndexKeys or ReplicaTask.IndexHeader or ReplicaTask.SaveKeys or ReplicaTask.SaveHeader:
                 _keys.TaskDue(task);

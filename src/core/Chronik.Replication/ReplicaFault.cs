@@ -44,6 +44,7 @@ internal enum ReplicaFault
     DeliverAborted, // A schedule delivers the records of aborted transactions.
     SkipBehind, // A record counts as delivered because the cursor had passed its time when it appeared.
     DeleteWaiting, // Retention deletes records that wait.
+    DeleteUnfinished, // A retention that was not chosen deletes unfinished jobs.
     FinishDeadApart, // The entry with a share group's dead letter does not mark the original record as finished; a later one does.
     SkipPause, // A record that a member gives back is free at once.
     DiscardReplaced, // Records that the leader's log replaces are not set aside.

@@ -25,6 +25,9 @@ internal sealed class ReplicaStatistics
     /// <summary>True from a report of damage until the replica ends, or the disk's errors have passed.</summary>
     public bool IsDamaged { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>As of the last check of retention; empty unless this replica leads.</summary>
+    public RetentionHold[] Holds { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
     /// <summary>How far each other member is behind, in records; empty unless this replica leads.</summary>
     public IReadOnlyList<FollowerLag> Followers
     {
@@ -74,7 +77,7 @@ internal sealed class ReplicaStatistics
         _followers = followers;
     }
 
-    public void StopLeading() => _followers = [];
+    public void StopLeading() => (_followers, Holds) = ([], []);
 
     public void Acknowledged(RaftCore core, in RaftMessage reply)
     {

@@ -361,6 +361,13 @@ internal sealed class ChronikNode : IBrokerNode
     /// <summary>The replicas on this node.</summary>
     internal IEnumerable<Partition> LocalReplicas => _parts.Partitions.All;
 
+    /// <inheritdoc cref="NodeContext.FindNeededByLetters"/>
+    internal LetterSurvey? FindNeededByLetters
+    {
+        get => _parts.Node.FindNeededByLetters;
+        set => _parts.Node.FindNeededByLetters = value;
+    }
+
     internal Task<List<BlockedSender>> FindBlockedSendersAsync() => BlockedSenders.FindAsync(_parts.Partitions, _parts.Node.Meters);
 
     /// <summary>The topics of which this node leads a partition whose importer is gone.</summary>

@@ -31,6 +31,20 @@ public sealed class BroadcastTests(BrokerFixture broker) : IClassFixture<BrokerF
         Assert.DoesNotContain(broker.Broker.Requests, request => request.Api is "JoinGroup" or "ShareGroupHeartbeat" or "OffsetCommit");
     }
 
+    [Theory]
+    [InlineData("segment.ms=60000", false, "-1")]
+    [InlineData("segment.ms=60000", true, "604800000")]
+    [InlineData("retention.ms=604800000", false, "604800000")]
+    public async Task A_topic_that_each_start_reads_keeps_its_records_unless_its_retention_was_chosen(
+        string setting, bool fromEnd, string retention)
+    {
+        await broker.OutputAsync($"topic create {_topic} -c {setting}");
+        await using TestBroadcast<string> cache = new(_topic);
+        await cache.StartAsync(Servers, $"Chronik:Broadcasts:{_topic}:FromEnd={fromEnd}");
+        await cache.CatchUpAsync();
+        Assert.Matches($@"(?m)^retention\.ms\s+{retention}\b", await broker.OutputAsync($"topic config {_topic}"));
+    }
+
     [Fact]
     public async Task It_is_unhealthy_until_the_handler_has_finished_the_last_record()
     {

@@ -51,6 +51,16 @@ public sealed class FailureTests : IDisposable
     }
 
     [Fact]
+    public async Task A_subscription_tells_the_broker_which_topic_has_its_letters()
+    {
+        await using Shop shop = await OpenAsync(ChronikSubscription.Props<Order>("orders", "shipping", "orders-failed"));
+        using IAdminClient admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = shop.Servers }).Build();
+        await Eventually.GetAsync(
+            () => admin.DescribeConfigsAsync([new() { Type = Confluent.Kafka.Admin.ResourceType.Topic, Name = "orders-failed" }]),
+            topics => topics[0].Entries["errors.deadletterqueue.group.enable"].Value == "true");
+    }
+
+    [Fact]
     public async Task A_letter_that_is_too_large_with_its_cause_does_not_stop_the_subscription()
     {
         await using Shop shop =

@@ -129,6 +129,7 @@ public sealed class PlantTests
         { "DeliverAborted", 13, 200 },
         { "SkipBehind", 1, 200 },
         { "DeleteWaiting", 1, 200 },
+        { "DeleteUnfinished", 1, 200 },
         { "FinishDeadApart", 4, 200 },
         { "SkipPause", 1, 200 },
         { "ClaimInSync", 1, 100 },

@@ -39,6 +39,8 @@ internal static class WorldRun
         Parameters drawn = Additions.Aggregate(plain, (run, add) => random.Chance(density) ? add(run) : run);
         drawn = drawn with { HasOrder = drawn.HasShares && seed % 2 == 1 };
         drawn = drawn with { HasDispatcher = drawn is { HasShares: true, ShortageEvery: > 0, Store: null } }; // It reads no store.
+        if (drawn is { HasShares: true, Store: null, HasImport: false, HasStandby: false } && seed % 3 == 0)
+            drawn = drawn with { HasDefaultRetention = true, RetentionBytes = -1, RetentionEvery = 300_000 };
         return drawn is { Store: { LocalBytes: >= 0 } store, HasStandby: false } && random.Chance(0.6) ? WithLongCopy(drawn, store) : drawn;
     }
 

@@ -30,6 +30,17 @@ tests:
       - {eval_time: 83m, expr: *firing, exp_samples: []}
       - {eval_time: 101m, expr: *firing, exp_samples: *drops}
 
+  # The group holds records back from minute 5 to minute 30. The partition gets a new leader in minute 10, whose first check comes later.
+  - interval: 1m
+    input_series:
+      - {series: 'chronik_group_held_bytes{job="chronik", instance="a", group="away", topic="t"}', values: _x5 900x4 stale}
+      - {series: 'chronik_group_held_bytes{job="chronik", instance="b", group="away", topic="t"}', values: _x15 900x14 stale}
+    promql_expr_test:
+      - {eval_time: 4m, expr: *firing, exp_samples: []}
+      - {eval_time: 5m, expr: *firing, exp_samples: &holds [{labels: '{alertname="ChronikGroupHoldsRecords", group="away"}', value: 1}]}
+      - {eval_time: 13m, expr: *firing, exp_samples: *holds}
+      - {eval_time: 46m, expr: *firing, exp_samples: []}
+
   # The group "storms" rebalances again and again from minute 2 to minute 10. The group "deployed" restarts each of its members once.
   - interval: 1m
     input_series:

@@ -114,6 +114,17 @@ public class ShareGroupTests
     }
 
     [Fact]
+    public void A_group_without_members_keeps_the_jobs_of_added_partitions()
+    {
+        Join("one");
+        Beat("one", -1, out _);
+        _rig.ChangeTopics(new Catalogue(("orders", 5), ("returns", 3)));
+        _rig.Pass(1);
+        SharePlace added = Assert.Single(Answer().Partitions);
+        Assert.Equal((4, SharePlace.Earliest), (added.Partition.Partition, added.SinceMs));
+    }
+
+    [Fact]
     public void Added_partitions_begin_at_their_start_also_when_their_leaders_answer_late()
     {
         Join("one");

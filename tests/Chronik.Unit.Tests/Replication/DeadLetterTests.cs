@@ -41,6 +41,32 @@ public sealed class DeadLetterTests : DeliveryRig
     }
 
     [Fact]
+    public void The_default_retention_asks_for_open_letters_once_they_have_arrived_and_waits_for_the_answer()
+    {
+        _replica.Configure(Config with { SparesUnfinished = true });
+        List<TaskCompletionSource<IReadOnlyList<NeededRecord>>> surveys = [];
+        _targets.Survey = () =>
+        {
+            surveys.Add(new());
+            return surveys[^1].Task;
+        };
+        Reject();
+        Acknowledge(0, AcknowledgeType.Accept);
+        Acknowledge(2, AcknowledgeType.Accept);
+        Assert.Equal((0, 0), (ApplyRetention(), surveys.Count));
+        Assert.Equal(["bad"], DeliverAfter(0));
+        Assert.Equal((0, 0, 1), (ApplyRetention(), ApplyRetention(), surveys.Count));
+
+        surveys[0].SetException(new IOException("no leader"));
+        Assert.Equal((0, 2), (ApplyRetention(), surveys.Count));
+        surveys[1].SetResult([new NeededRecord("letters", new KafkaOffset(1))]);
+        Assert.Equal(1, ApplyRetention());
+        Assert.Equal("letters", Assert.Single(_replica.Statistics.Holds).Group);
+        surveys[2].SetResult([]);
+        Assert.Equal(3, ApplyRetention());
+    }
+
+    [Fact]
     public void An_open_move_goes_to_the_topic_that_replaces_a_deleted_one()
     {
         Reject();
@@ -85,11 +111,13 @@ public sealed class DeadLetterTests : DeliveryRig
         Assert.Equal(["bad"], DeliverAfter(1));
     }
 
-    private void Reject()
+    private void Reject() => Acknowledge(1, AcknowledgeType.Reject);
+
+    private void Acknowledge(long offset, AcknowledgeType type)
     {
         List<KafkaError> answers = [];
-        Acknowledgement second = new(new KafkaOffset(1), new KafkaOffset(2), AcknowledgeType.Reject);
-        _replica.HandleShareInput(new AcknowledgeShares("g", Member, [second], answers.Add));
+        Acknowledgement one = new(new KafkaOffset(offset), new KafkaOffset(offset + 1), type);
+        _replica.HandleShareInput(new AcknowledgeShares("g", Member, [one], answers.Add));
         Settle();
         Assert.Equal([KafkaError.None], answers);
     }

@@ -24,6 +24,25 @@ public sealed class ExpiredJobTests : DeliveryRig
     }
 
     [Fact]
+    public void The_default_retention_keeps_them_and_names_the_group_until_it_is_deleted()
+    {
+        DeleteBefore(1);
+        _replica.Configure(Config with { SparesUnfinished = true });
+        Assert.Equal(1, ApplyRetention());
+        Assert.Equal(new RetentionHold("g", _replica.View.Log.SizeBytes), Assert.Single(_replica.Statistics.Holds));
+        StartAtZero(ShareOrderKind.Delete);
+        Assert.Equal(3, ApplyRetention());
+        Assert.Empty(_replica.Statistics.Holds);
+    }
+
+    [Fact]
+    public void A_limit_on_the_size_deletes_them_despite_the_default_retention()
+    {
+        _replica.Configure(Config with { SparesUnfinished = true, RetentionBytes = 0 });
+        Assert.Equal(2, ApplyRetention());
+    }
+
+    [Fact]
     public void The_first_request_to_a_new_leader_gets_the_count()
     {
         DeleteBefore(1);

@@ -21,4 +21,10 @@ internal sealed class FakeTargets : IDeliveryTargets
     public DeadLetterConfig? LettersOf(string groupId) => Letters;
 
     public bool MayCopy(DeadLetterConfig letters, string source) => true;
+
+    /// <summary>Answers each search for the records that open letters need.</summary>
+    public Func<Task<IReadOnlyList<NeededRecord>>> Survey { get; set; } = () => Task.FromResult<IReadOnlyList<NeededRecord>>([]);
+
+    public Task<IReadOnlyList<NeededRecord>> FindNeededAsync(
+        IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from) => Survey();
 }

@@ -96,9 +96,28 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     public override void Resume()
     {
         base.Resume();
+        AdoptAddedPartitions();
         if (Image.Members.IsEmpty && !IsNew) return; // A new group without members must still learn whether all leaders refuse it.
         _unconfirmed = Image.Initialized;
         Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now);
+    }
+
+    /// <summary>
+    /// Makes the leaders of added partitions keep the group's jobs while it has no members. Otherwise, its heartbeats notice them.
+    /// </summary>
+    public void AdoptAddedPartitions()
+    {
+        if (!Image.Members.IsEmpty || WhyBusy is not null) return;
+        List<PartitionId> added = [];
+        foreach ((TopicId topic, ArraySegment<GrantedPartition> known) in Image.Known.ByTopic())
+        {
+            for (int i = known[^1].Id.Partition + 1; i < Table.Topics!.FindTopic(topic)?.PartitionCount; i++)
+                added.Add(new PartitionId(topic, i));
+        }
+
+        if (added.Count == 0) return;
+        PartitionsAdded change = new(PartitionSet.From(added, ShareGroup.FromStart));
+        Take(new GroupInput(Call: null, Request: null, TimerKey: default, change));
     }
 
     public override void Take(GroupInput input)

@@ -70,6 +70,7 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
     protected override void ApplyEvent(GroupInput input)
     {
         if (input.Result is SharesChanged change) ApplyEvent(change);
+        else if (input.Result is PartitionsAdded added) ApplyEvent(added);
         else base.ApplyEvent(input);
     }
 
@@ -83,6 +84,9 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
         };
         MustRebalance |= !Image.Members.IsEmpty;
     }
+
+    private void ApplyEvent(PartitionsAdded added) =>
+        Image = Image with { Initializing = Image.Initializing.Union(added.Partitions.Except(Image.Known)) };
 
     protected override void UpdateGroupEpoch()
     {

@@ -38,16 +38,19 @@ internal static class BrokerConfigs
     /// <summary>
     /// The effective value on a broker: its dynamic config, the dynamic config of all brokers, its configuration file, or the default.
     /// </summary>
-    public static string Value(MetadataImage image, NodeId node, BrokerSettings settings, string key)
+    public static string Value(MetadataImage image, NodeId node, BrokerSettings settings, string key) =>
+        Chosen(image, node, settings, key) ?? Default(image, key);
+
+    /// <summary>The value that an operator has set for a broker; null if the default applies.</summary>
+    public static string? Chosen(MetadataImage image, NodeId node, BrokerSettings settings, string key)
     {
-        ConfigKey known = ByName[key];
-        if (known.IsDynamic)
+        if (ByName[key].IsDynamic)
         {
             if (Recorded(image, ConfigResource.OfBroker(node), key) is { } own) return own;
             if (Recorded(image, ConfigResource.AllBrokers, key) is { } common) return common;
         }
 
-        return settings.Find(key) ?? CoarserUnits.Find(settings, key) ?? Default(image, key);
+        return settings.Find(key) ?? CoarserUnits.Find(settings, key);
     }
 
     public static int IntValue(MetadataImage image, NodeId node, BrokerSettings settings, string key) =>

@@ -176,7 +176,7 @@ internal static class TopicConfigTable
             BrokerKey = "log.retention.ms",
             Check = Range(-1),
             Doc = "A segment is deleted once the largest timestamp of its records is older than this, in milliseconds, and all segments " +
-                  "before it are deleted. -1: never.",
+                  "before it are deleted. -1: never. Unless it is set, unfinished jobs, open dead letters and topics with key.index stay.",
         },
         new ConfigKey
         {

@@ -70,6 +70,9 @@ internal static class TopicConfigs
         if (topic.Configs.TryGetValue(key, out string? value)) return value;
         // An older version created the registry's topic without this setting.
         if (key == Durability && SchemasTopic.IsOfRegistry(topic.Name, settings)) return "fsync";
+        // The records of an index are state: a key that expires would lose its value, and its versions would begin again.
+        if (key == RetentionMs && KeyIndexConfigs.ModeOf(topic.Configs) != KeyIndexMode.Off && !HasBrokerRetention(image, node, settings))
+            return "-1";
         ConfigKey known = ByName[key];
         return known.BrokerKey is null ? known.Default : BrokerConfigs.Value(image, node, settings, known.BrokerKey);
     }
@@ -85,12 +88,16 @@ internal static class TopicConfigs
         string[] policies = ConfigValues.List(Value(CleanupPolicy));
         KeyIndexMode keys = KeyIndexConfigs.ModeOf(topic.Configs);
         (long localMs, long localBytes) = RemoteConfigs.LocalLimits(Value);
+        bool takesLetters = ConfigValues.Boolean(Value(DeadLetterConfigs.Consent));
         return new TopicConfig
         {
             IsCompacted = policies.Contains("compact"),
             IsDeleted = policies.Contains("delete"),
             IsInternal = TopicNames.IsInternal(topic.Name),
             RetentionMs = ConfigValues.Long(Value(RetentionMs)),
+            // The brokers' retention is chosen for topics in general. Nothing else has the record of an open letter.
+            SparesUnfinished = !topic.Configs.ContainsKey(RetentionMs) && (takesLetters || !HasBrokerRetention(image, node, settings)),
+            TakesLetters = takesLetters,
             RetentionBytes = ConfigValues.Long(Value(RetentionBytes)),
             SegmentBytes = ConfigValues.Int(Value(SegmentBytes)),
             SegmentMs = ConfigValues.Long(Value(SegmentMs)),
@@ -164,4 +171,7 @@ internal static class TopicConfigs
 
     internal static bool Compacts(string name, string value) =>
         name is CleanupPolicy or "log.cleanup.policy" && ConfigValues.List(value).Contains("compact");
+
+    private static bool HasBrokerRetention(MetadataImage image, NodeId node, BrokerSettings settings) =>
+        BrokerConfigs.Chosen(image, node, settings, ByName[RetentionMs].BrokerKey!) is not null;
 }

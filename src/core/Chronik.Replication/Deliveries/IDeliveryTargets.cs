@@ -14,6 +14,13 @@ internal interface IDeliveryTargets
 
     /// <summary>False if the user who has enabled copy.record.enable may not read the source topic.</summary>
     bool MayCopy(DeadLetterConfig letters, string source);
+
+    /// <summary>
+    /// For each of these dead-letter topics, finds the first record of a partition that is an open letter, or that one needs as its
+    /// original. The search sees all letters that had arrived before this call, and fails if it cannot read them.
+    /// </summary>
+    /// <param name="from">Earlier records are deleted already.</param>
+    Task<IReadOnlyList<NeededRecord>> FindNeededAsync(IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from);
 }
 
 /// <summary>For replicas without metadata.</summary>
@@ -26,4 +33,7 @@ internal sealed class NoDeliveryTargets : IDeliveryTargets
     public DeadLetterConfig? LettersOf(string groupId) => null;
 
     public bool MayCopy(DeadLetterConfig letters, string source) => false;
+
+    public Task<IReadOnlyList<NeededRecord>> FindNeededAsync(
+        IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from) => Task.FromResult<IReadOnlyList<NeededRecord>>([]);
 }

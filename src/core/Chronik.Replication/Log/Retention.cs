@@ -11,9 +11,12 @@ namespace Chronik.Replication;
 /// It gives null if the disk cannot be read; then nothing is deleted.
 /// </remarks>
 internal sealed class Retention(
-    GroupContext group, Leadership leadership, StateMachine machine, Purgatory purgatory, RemoteStorage remote, IStepper raft)
+    GroupContext group, Leadership leadership, StateMachine machine, Purgatory purgatory, RemoteStorage remote, ReplicaStatistics statistics,
+    IStepper raft)
 {
     private const int GapReadBytes = 4 << 10;
+
+    private readonly UnfinishedRecords _unfinished = new(group, machine, statistics);
 
     /// <summary>Closes unused files and forgets idle producers. A leader also deletes old records.</summary>
     /// <param name="firstWaiting">The records from here on wait to be delivered, and are not deleted.</param>
@@ -35,12 +38,19 @@ internal sealed class Retention(
         }
 
         if (!leadership.IsServing || group.Config.MayBeOutdated) return;
-        KafkaOffset start = FirstOffsetToKeep(nowMs, LimitOf(group.Config.RetentionMs), LimitOf(group.Config.RetentionBytes));
+        KafkaOffset start = _unfinished.Spare(KeepJump(FirstOffsetToKeep(nowMs, LimitOf(group.Config.RetentionMs), retentionBytes: null)));
+
+        // A limit on the size is always chosen, so it deletes unfinished records, too.
+        KafkaOffset withinSize = FirstOffsetToKeep(nowMs, retentionMs: null, LimitOf(group.Config.RetentionBytes));
+        if (withinSize > start) start = withinSize;
         if (start > firstWaiting && !group.Has(ReplicaFault.DeleteWaiting)) start = firstWaiting;
-        if (start > machine.LogStartOffset) start = machine.LowerToKeepStoredJump(start) ?? machine.LogStartOffset;
+        start = KeepJump(start);
         if (start > machine.LogStartOffset) ProposeLogStart(start); // If refused, the next round tries again.
         if (group.Config.IsRemote) DropCopiedRecords(start, firstWaiting, nowMs);
     }
+
+    private KafkaOffset KeepJump(KafkaOffset start) =>
+        start > machine.LogStartOffset ? machine.LowerToKeepStoredJump(start) ?? machine.LogStartOffset : start;
 
     /// <summary>Records that only the object store has are the oldest. Local records expire only if none of those must stay.</summary>
     private KafkaOffset FirstOffsetToKeep(long nowMs, long? retentionMs, long? retentionBytes)
@@ -58,8 +68,10 @@ internal sealed class Retention(
         KafkaOffset copiedTo = PassEmptyGaps(firstGap);
         if (copiedTo == log.LogStartOffset) return;
         KafkaOffset limit = firstWaiting < copiedTo ? firstWaiting : copiedTo;
-        KafkaOffset localStart =
-            log.RetainedFrom(nowMs, LimitOf(group.Config.LocalRetentionMs), LimitOf(group.Config.LocalRetentionBytes), limit);
+
+        // Without a shorter local retention, the records that outlast their retention stay on the brokers.
+        long? localMs = group.Config.LocalRetentionMs == group.Config.RetentionMs ? null : LimitOf(group.Config.LocalRetentionMs);
+        KafkaOffset localStart = log.RetainedFrom(nowMs, localMs, LimitOf(group.Config.LocalRetentionBytes), limit);
         if (localStart > start) localStart = machine.LowerToKeepJump(localStart) ?? start;
         if (localStart <= start || localStart <= log.LogStartOffset) return;
         // The compacted part of the log is dropped only as a whole. Otherwise readers would find values in the store whose tombstones have

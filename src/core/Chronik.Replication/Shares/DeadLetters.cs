@@ -62,10 +62,13 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
 
     private void Fill(DeliveryBatch batch, ShareRange[] dead, DeadLetterConfig config)
     {
-        bool copiesRecords = config.CopiesRecords && group.Node.Targets.MayCopy(config, group.Name.Topic);
+        // An erasure would not reach a copy, and every topic with versions can get key.erase.ms later.
+        bool mayBeErased = group.Config.KeyIndex == KeyIndexMode.Versions;
+        bool copiesRecords = config.CopiesRecords && !mayBeErased && group.Node.Targets.MayCopy(config, group.Name.Topic);
         // The remark for a letter that ends up without a copy, although the group wants one.
         string? whyNoCopy = null;
         if (copiesRecords) whyNoCopy = "The record is no longer on the broker.";
+        else if (config.CopiesRecords && mayBeErased) whyNoCopy = "A record of a topic with versions is not copied: it may be erased.";
         else if (config.CopiesRecords) whyNoCopy = "The user who configured the group's letters may not read this topic.";
 
         RecordRewriter letters = new();

@@ -30,4 +30,14 @@ internal static class LogRetention
 
         return drop == 0 ? log.LogStartOffset : new KafkaOffset(Math.Max(log.LogStartOffset.Value, log.EndOf(segments, drop - 1)));
     }
+
+    /// <summary>The size of the segments that have an offset from <paramref name="from"/> up to <paramref name="to"/>.</summary>
+    public static long BytesBetween(this PartitionLog log, KafkaOffset from, KafkaOffset to)
+    {
+        Segment[] segments = log.Segments;
+        long bytes = 0;
+        for (int i = 0; i < segments.Length && (i == 0 ? log.LogStartOffset.Value : log.EndOf(segments, i - 1)) < to.Value; i++)
+            if (log.EndOf(segments, i) > from.Value) bytes += segments[i].Bytes;
+        return bytes;
+    }
 }

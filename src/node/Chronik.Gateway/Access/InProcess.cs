@@ -16,6 +16,9 @@ internal sealed class InProcess
     /// <summary>The host in logs.</summary>
     public const string Host = "in-process";
 
+    /// <summary>The process as a client.</summary>
+    public static readonly Client Self = new(Principal, Host);
+
     private InProcess()
     {
     }

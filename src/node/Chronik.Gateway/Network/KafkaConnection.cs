@@ -303,7 +303,7 @@ internal sealed class KafkaConnection
     /// <summary>The client's identity before any login. Sets <see cref="Refusal"/> if no rule maps its certificate to a user.</summary>
     private Client Identify(ConnectionContext context)
     {
-        if (context.Features.Get<InProcess>() is { } own) return own.Caller ?? new Client(InProcess.Principal, InProcess.Host);
+        if (context.Features.Get<InProcess>() is { } own) return own.Caller ?? InProcess.Self;
         string host = context.RemoteEndPoint is IPEndPoint { Address: { } address } ? Client.HostOf(address.GetAddressBytes()) : "unknown";
 
         // On a listener with logins, the login identifies the client, and the certificate's name is ignored.

@@ -52,6 +52,7 @@ internal static class ProblemKinds
     public const string AbandonedImport = "abandoned-import";
     public const string BlockedDelivery = "blocked-delivery";
     public const string DroppedRecords = "dropped-records";
+    public const string HeldRecords = "held-records";
     public const string DeadLetters = "dead-letters";
     public const string Group = "group";
 }

@@ -4,7 +4,9 @@ namespace Chronik.Admin;
 internal static class QueueProblems
 {
     public static IEnumerable<Problem> Of(FailureReport report) =>
-        [.. report.Blocked.Select(Of), .. (report.Dropped ?? []).Select(Of), .. report.Letters.Select(Of)];
+    [
+        .. report.Blocked.Select(Of), .. (report.Dropped ?? []).Select(Of), .. (report.Held ?? []).Select(Of), .. report.Letters.Select(Of),
+    ];
 
     private static Problem Of(BlockedDelivery row)
     {
@@ -37,6 +39,30 @@ internal static class QueueProblems
         Advice = DropWarning.Cure,
         Page = Problem.PageOf("groups", row.Group, "settings"),
     };
+
+    private static Problem Of(HeldRecords row)
+    {
+        string keeps = $"{Words.Size(row.Bytes)} of {row.Topic} beyond its retention";
+        string choose = $"To let such records expire, set retention.ms on {row.Topic}.";
+        if (LetterMarks.TopicOf(row.Group) is { } letters)
+        {
+            return new(
+                ProblemKinds.HeldRecords, $"topic {letters}", Problem.Warn, $"Open dead letters in {letters} keep {keeps}.",
+                ShellCommand.LineWithName(["dead-letter", "list"], letters))
+            {
+                Advice = $"Send the oldest letters back, or dismiss them. {choose}",
+                Page = Problem.PageOf("topics", letters, "dead-letters"),
+            };
+        }
+
+        return new(
+            ProblemKinds.HeldRecords, $"group {row.Group}", Problem.Warn, $"The unfinished jobs of the group {row.Group} keep {keeps}.",
+            Describe(row.Group))
+        {
+            Advice = $"Start its workers, or delete the group if it is no longer used. {choose}",
+            Page = Problem.PageOf("groups", row.Group),
+        };
+    }
 
     private static Problem Of(FailedRecords row)
     {

@@ -11,6 +11,9 @@ internal sealed record FailureReport(
     /// <summary>The groups that have recently dropped records.</summary>
     public IReadOnlyList<DropWarning>? Dropped { get; init; }
 
+    /// <summary>The groups for which topics keep records beyond their retention.</summary>
+    public IReadOnlyList<HeldRecords>? Held { get; init; }
+
     /// <summary>All that the caller may see, also those of nodes and groups; the serious ones first.</summary>
     public IReadOnlyList<Problem>? Problems { get; init; }
 
@@ -24,6 +27,11 @@ internal sealed record FailureReport(
 /// <param name="Waiting">The records that wait in the blocked partitions, also those that are not due.</param>
 /// <param name="Cause">Why one of the partitions is blocked; null if the caller lacks the permission Read on the topic.</param>
 internal sealed record BlockedDelivery(string Topic, string? Group = null, long Waiting = 0, string? Cause = null);
+
+/// <summary>The records of a topic that have outlasted its default retention, because a group has not finished them.</summary>
+/// <param name="Group">A share group, or chronik.letters.TOPIC for the open letters of that topic.</param>
+/// <param name="Bytes">Their size on the leaders.</param>
+internal sealed record HeldRecords(string Topic, string Group, long Bytes);
 
 /// <summary>The open letters of one group in one topic for dead letters.</summary>
 /// <param name="Group">Null for letters that name no group.</param>

@@ -11,7 +11,7 @@ namespace Chronik.Admin;
 internal sealed class LetterMarks(Guid topicId)
 {
     /// <summary>Groups with this prefix hold marks. They have no consumers, so their lag is no fault.</summary>
-    public const string GroupPrefix = "chronik.letters.";
+    private const string GroupPrefix = "chronik.letters.";
 
     private static readonly RequestVersions FetchVersions = new(2, 5);
 
@@ -32,6 +32,10 @@ internal sealed class LetterMarks(Guid topicId)
     }
 
     public static string GroupOf(string topic) => GroupPrefix + topic;
+
+    /// <summary>The topic whose marks a group holds; null for any other group.</summary>
+    public static string? TopicOf(string group) =>
+        group.StartsWith(GroupPrefix, StringComparison.Ordinal) ? group[GroupPrefix.Length..] : null;
 
     /// <exception cref="ClientException">The topic does not exist, or the marks cannot be read.</exception>
     public static async Task<LetterMarks> ReadAsync(KafkaCluster cluster, string topic)

@@ -1,4 +1,5 @@
 using Chronik.Broker;
+using Chronik.Gateway.Access;
 using Chronik.Model;
 
 namespace Chronik.WebConsole;
@@ -77,7 +78,8 @@ internal sealed class TunnelStream(ChronikNode node, NodeId peer, Security.Clien
         TunnelPiece piece = new(_id, action, _unsent.ToArray());
 
         // The first piece names the user, which makes the other node open the connection.
-        if (!_isOpen) piece = piece with { User = caller.Principal.Name, Host = caller.Host };
+        if (!_isOpen && caller == InProcess.Self) piece = piece with { IsOfNode = true };
+        else if (!_isOpen) piece = piece with { User = caller.Principal.Name, Host = caller.Host };
         _isOpen = true;
         _unsent.SetLength(0);
         NodeReply reply = await AskAsync(piece).WaitAsync(stop);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
+using Chronik.Gateway.Access;
 using Chronik.Security;
 
 namespace Chronik.WebConsole;
@@ -26,9 +27,12 @@ internal sealed class Tunnels(ConsoleHost host)
     public async Task<byte[]> ServeAsync(TunnelPiece piece)
     {
         // Only the first piece of a tunnel names the user.
-        Tunnel? tunnel = piece is { User: { } user, Host: { } from }
-            ? Open(piece.Id, new Security.Client(Principal.OfUser(user), from))
-            : _openTunnels.GetValueOrDefault(piece.Id);
+        Tunnel? tunnel = piece switch
+        {
+            { IsOfNode: true } => Open(piece.Id, InProcess.Self),
+            { User: { } user, Host: { } from } => Open(piece.Id, new Security.Client(Principal.OfUser(user), from)),
+            _ => _openTunnels.GetValueOrDefault(piece.Id),
+        };
         if (piece.Action == TunnelAction.Close)
         {
             tunnel?.Ended.Cancel();

@@ -100,7 +100,7 @@ internal sealed class ClusterGroups
     /// <summary>
     /// True for a group whose offsets only mark which dead letters are handled. It reads nothing, so its lag raises no alarm.
     /// </summary>
-    public static bool HoldsMarks(string id) => id.StartsWith(LetterMarks.GroupPrefix, StringComparison.Ordinal);
+    public static bool HoldsMarks(string id) => LetterMarks.TopicOf(id) is not null;
 
     private static GroupReport WithOnlyTopics(GroupReport group, Func<string, bool> isShown)
     {

@@ -59,7 +59,9 @@ internal enum TunnelAction
 /// <param name="Bytes">The next bytes of a request.</param>
 /// <param name="User">The user of the console. Only the first piece has it, and opens the connection.</param>
 /// <param name="Host">That user's address.</param>
-internal sealed record TunnelPiece(Guid Id, TunnelAction Action, byte[] Bytes, string? User = null, string? Host = null);
+/// <param name="IsOfNode">In place of a user: the other node opens the connection for itself.</param>
+internal sealed record TunnelPiece(
+    Guid Id, TunnelAction Action, byte[] Bytes, string? User = null, string? Host = null, bool IsOfNode = false);
 
 internal readonly record struct PartitionKey(Guid Topic, int Partition);
 

@@ -10,7 +10,7 @@ import { plural } from './format.js';
 const ofOneKindMax = 3;
 
 // The other kinds come with the report of the cluster, which is polled more often.
-const ofQueuesAndGroups = ['blocked-delivery', 'dropped-records', 'dead-letters', 'group'];
+const ofQueuesAndGroups = ['blocked-delivery', 'dropped-records', 'held-records', 'dead-letters', 'group'];
 
 /** @type {(polled: Polled) => Problem[]} An old answer says nothing about the present. */
 const present = ({ data, error }) => data && !error ? data.problems : [];

@@ -5,6 +5,10 @@ using Chronik.Security;
 
 namespace Chronik.Broker.Partitions;
 
+/// <inheritdoc cref="IDeliveryTargets.FindNeededAsync"/>
+internal delegate Task<IReadOnlyList<NeededRecord>> LetterSurvey(
+    IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from);
+
 /// <summary>Looks up the target topics of scheduled records and dead letters in this node's metadata.</summary>
 internal sealed class NodeDeliveryTargets(NodeContext node) : IDeliveryTargets
 {
@@ -25,4 +29,9 @@ internal sealed class NodeDeliveryTargets(NodeContext node) : IDeliveryTargets
         if (letters.Author is not { } author || node.Authorizer is not { } authorizer) return true;
         return LetterAuthor.MayRead(authorizer, node.Metadata.LastRead.Image.Security.Acls, author, source);
     }
+
+    public Task<IReadOnlyList<NeededRecord>> FindNeededAsync(
+        IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from) =>
+        node.FindNeededByLetters?.Invoke(letterTopics, partition, from)
+        ?? Task.FromException<IReadOnlyList<NeededRecord>>(new InvalidOperationException("the node is starting"));
 }

@@ -29,12 +29,16 @@ internal sealed class SeenFailures(HttpCaller caller, MetadataImage image, Block
             .OrderByDescending(row => row.Count).ThenBy(row => row.Topic, StringComparer.Ordinal),
     ];
 
+    private HeldRecords[] Held => field ??=
+        [.. (blocked.Held ?? []).Where(row => caller.SeesTopic(row.Topic) && caller.Sees(AclResourceType.Group, row.Group))];
+
     public FailureReport Report(DropWarning[] drops, bool lacksGroups) => new(
         [.. Blocked.Take(ListQuery.Rows)], [.. Letters.Take(ListQuery.Rows)],
-        More: Blocked.Skip(ListQuery.Rows).Count() + Letters.Skip(ListQuery.Rows).Count() + drops.Skip(ListQuery.Rows).Count(),
+        More: ((int[])[Blocked.Length, Letters.Length, drops.Length, Held.Length]).Sum(rows => Math.Max(0, rows - ListQuery.Rows)),
         IsIncomplete: isLate || lacksGroups || blocked.IsIncomplete || !counter.IsComplete)
     {
         Dropped = [.. drops.Take(ListQuery.Rows)],
+        Held = [.. Held.Take(ListQuery.Rows)],
     };
 
     public FailureMarks? OfTopic(string topic) =>
