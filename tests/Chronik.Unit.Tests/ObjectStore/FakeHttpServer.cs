@@ -34,11 +34,30 @@ internal sealed class FakeHttpServer : IDisposable
                 return;
             }
 
-            await context.Request.InputStream.CopyToAsync(Stream.Null);
-            (int status, string body) = answer(context);
-            context.Response.StatusCode = status;
-            if (context.Request.HttpMethod != "HEAD") await context.Response.OutputStream.WriteAsync(Encoding.UTF8.GetBytes(body));
-            context.Response.Close();
+            try
+            {
+                await AnswerAsync(context, answer);
+            }
+            catch (Exception e) when (e is HttpListenerException or IOException)
+            {
+                context.Response.Abort(); // The client has left this connection, and its retry still needs an answer.
+            }
         }
+    }
+
+    private static async Task AnswerAsync(HttpListenerContext context, Func<HttpListenerContext, (int Status, string Body)> answer)
+    {
+        await context.Request.InputStream.CopyToAsync(Stream.Null);
+        (int status, string body) = answer(context);
+        context.Response.StatusCode = status;
+        if (context.Request.HttpMethod != "HEAD")
+        {
+            // Without a length, HttpListener sends chunks. It then ends an empty body twice, and the second end spoils the next response.
+            byte[] bytes = Encoding.UTF8.GetBytes(body);
+            context.Response.ContentLength64 = bytes.Length;
+            if (bytes.Length > 0) await context.Response.OutputStream.WriteAsync(bytes);
+        }
+
+        context.Response.Close();
     }
 }
