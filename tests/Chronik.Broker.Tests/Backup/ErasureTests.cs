@@ -173,6 +173,23 @@ public sealed class ErasureTests : IDisposable
     }
 
     [Fact]
+    public async Task A_mark_that_a_starting_replica_applies_after_its_first_round_is_due_at_once()
+    {
+        await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options);
+        Partition partition = await node.CreateAsync("orders", 1, [.. Versioned, Copied, Erasing, new("cleanup.policy", "compact")]);
+        await AppendAsync(node, partition, Batch(("anna", 1, "secret")));
+        await AppendAsync(node, partition, Batch(("anna", 2, "newer")));
+        await Eventually.TrueAsync(() => partition.Erasure is { CleanedTo.Value: 2, IsPending: false });
+        PartitionView view = partition.View with { Config = partition.View.Config with { EraseMs = 1_000_000_000_000 } };
+        PartitionErasure restarted = new();
+
+        restarted.AdvanceRounds(node.Node.Backup.Backups.Node, view with { HighWatermark = new KafkaOffset(1) });
+        restarted.AdvanceRounds(node.Node.Backup.Backups.Node, view);
+
+        Assert.Equal(2, restarted.CleanedTo.Value);
+    }
+
+    [Fact]
     public async Task An_erasure_is_overdue_while_a_new_leader_cannot_look_for_old_objects()
     {
         using HoldingStore store = new();

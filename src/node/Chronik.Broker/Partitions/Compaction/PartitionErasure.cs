@@ -35,6 +35,7 @@ internal sealed class PartitionErasure
     private MarkSearch? _search;
     private KafkaOffset _lastRoundEnd;
     private long _lastRoundQuarter = -1; // The quarter of key.erase.ms in which the last round began.
+    private KafkaOffset? _endAtStart; // The end of the log at the first look, with the entries that were not applied yet.
     private long _waitingSince = Never; // Since when the marks that no round covers yet have waited.
     private long? _searchedAt; // A new mark may be as old as the last search, which a long compaction may have delayed.
     private long _oldestMarkSince = Never;
@@ -159,6 +160,7 @@ internal sealed class PartitionErasure
         long now = time.GetTimestamp();
         _waitingSince = Math.Min(_waitingSince, _searchedAt ?? now); // First, so that a log that cannot be read becomes overdue.
         _searchedAt = now;
+        KafkaOffset endAtStart = _endAtStart ??= view.LogEndOffset;
         KafkaOffset markedTo = view.Config.IsCompacted ? view.HighWatermark : SearchMarks(view.Log);
         if (markedTo > _lastRoundEnd)
         {
@@ -167,7 +169,8 @@ internal sealed class PartitionErasure
             if (_rounds.Count < RoundsMax) _rounds.Add(new Round(markedTo, _waitingSince));
             else _rounds[^1] = new Round(markedTo, _rounds[^1].Since);
             _lastRoundEnd = markedTo;
-            _lastRoundQuarter = quarterNumber;
+            // A starting replica may not have applied its last marks yet. They have waited before the start, so they must not wait again.
+            if (view.HighWatermark >= endAtStart || markedTo >= endAtStart) _lastRoundQuarter = quarterNumber;
         }
 
         _waitingSince = Never;
