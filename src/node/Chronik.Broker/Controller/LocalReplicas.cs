@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Broker.Partitions;
@@ -10,6 +11,10 @@ namespace Chronik.Broker.Controller;
 internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions, IActorRef groups, ILoggingAdapter logger)
 {
     private bool _isStandby; // A standby has a replica of every partition.
+    private ImmutableHashSet<TopicId> _deleted = []; // The deletions that this node has read since the last ApplyImage.
+
+    /// <summary>Call this for each deletion in the log, also while the node starts. Only such a record lets a topic's files go.</summary>
+    public void NoteDeletion(TopicId topic) => _deleted = _deleted.Add(topic);
 
     /// <summary>Tells /partitions and the group coordinators what these metadata records have changed.</summary>
     /// <param name="before">The metadata without the records.</param>
@@ -88,6 +93,7 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
         List<TopicImage> deletedTopics = [.. before.TopicsById.Values.Where(topic => !image.TopicsById.ContainsKey(topic.Id))];
         groups.Tell(new TopicsChanged(image, deletedTopics));
         partitions.Tell(UpdateStandbyRoleAndListReplicas(image));
+        _deleted = [];
     }
 
     /// <summary>Gives the replicas the settings from before this node's start. An operator may have raised a retention since.</summary>
@@ -101,6 +107,7 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
     {
         _isStandby = image.Standbys.Contains(setup.Node.Self);
         setup.Node.Storage.Owner.StandBy(_isStandby);
+        ImmutableHashSet<TopicId> deleted = _deleted; // Another actor calls IsForgotten.
         return new ReconcileReplicas(
             [.. image.Topics.Values.SelectMany(AllReplicasOf)],
             [.. image.Topics.Values.Select(topic => KeyValuePair.Create(topic.Id, ConfigOf(image, topic)))],
@@ -111,6 +118,7 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
             ])
         {
             Standbys = image.Standbys,
+            IsForgotten = partitionId => image.Find(partitionId) is null && !deleted.Contains(partitionId.Topic),
         };
     }
 

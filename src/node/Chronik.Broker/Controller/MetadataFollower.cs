@@ -190,6 +190,7 @@ internal sealed class MetadataFollower(
         {
             Image = Image.Apply(record, offset);
             if (record is MetadataRestated) restatedAt = offset;
+            if (record is TopicDeleted deleted) localReplicas.NoteDeletion(deleted.Id);
         }
 
         if (view.HighWatermark > NextOffset) NextOffset = view.HighWatermark;

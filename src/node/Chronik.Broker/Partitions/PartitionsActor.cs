@@ -221,7 +221,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         Remember(updated);
     }
 
-    /// <summary>Makes the replicas on this node match the loaded metadata. Files without a partition belong to deleted topics.</summary>
+    /// <summary>Makes the replicas on this node match the loaded metadata.</summary>
     private void Reconcile(ReconcileReplicas loaded)
     {
         foreach ((TopicId topic, TopicConfig config) in loaded.Configs) Configure(new ConfigureTopic(topic, config));
@@ -230,7 +230,8 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
             !PersistenceGroup.Contains(partitionId) && !wanted.Contains(partitionId)
             && !_replicas.Assigned.ContainsKey(partitionId) && !_leaving.Contains(partitionId))];
         // If the cluster may have lost metadata, the files of unlisted replicas go to the folder set-aside instead of being deleted.
-        _removal.FindReplicasToSetAside([.. _replicas.Assigned.Keys.Except(wanted), .. orphans]).ForEach(SetAsideOnRemoval);
+        List<PartitionId> unlisted = [.. _replicas.Assigned.Keys.Except(wanted), .. orphans];
+        _removal.FindReplicasToSetAside(unlisted, loaded.IsForgotten).ForEach(SetAsideOnRemoval);
         HashSet<TopicId> topics = [.. loaded.Configs.Select(config => config.Key)];
         // First the replicas of deleted topics. The unwanted replicas that remain after that have moved to other nodes.
         Unassign([.. _replicas.Assigned.Keys.Where(partitionId => !wanted.Contains(partitionId) && !topics.Contains(partitionId.Topic))]);
@@ -241,7 +242,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         _damage.DecideWaitingReplicas();
         foreach (PartitionId orphan in orphans)
         {
-            _logger.Info("{0} belongs to no topic: its files are deleted", orphan);
+            _logger.Info("{0} belongs to no topic: its files are removed", orphan);
             _removal.Remove(orphan); // The node stopped after the topic was deleted and before its files were.
         }
     }

@@ -28,6 +28,9 @@ internal sealed record ReconcileReplicas(
     IReadOnlyList<KeyValuePair<PartitionId, PartitionImage>> Partitions)
 {
     public ImmutableArray<NodeId> Standbys { get; init; } = [];
+
+    /// <summary>True for a partition that the metadata lack, although this node has read no deletion of its topic.</summary>
+    public Func<PartitionId, bool> IsForgotten { get; init; } = _ => false;
 }
 
 /// <summary>

@@ -13,17 +13,17 @@ internal sealed class ReplicaRemoval(NodeStorage storage, ILoggingAdapter logger
 
     /// <summary>
     /// Takes the replicas that the metadata do not list, and returns those to set aside: all of them if the cluster may have lost metadata,
-    /// otherwise none.
+    /// otherwise the forgotten ones.
     /// </summary>
     /// <remarks>
     /// The storage remembers such a possible loss as a pending review. This method ends the review if its first call after the node's start
     /// finds no unlisted replica. A later call must not end it, because a crash could still interrupt the setting aside.
     /// </remarks>
-    public List<PartitionId> FindReplicasToSetAside(List<PartitionId> unlisted)
+    public List<PartitionId> FindReplicasToSetAside(List<PartitionId> unlisted, Func<PartitionId, bool> isForgotten)
     {
         bool isFirst = _isFirstReview;
         _isFirstReview = false;
-        if (unlisted.Count > 0) return storage.SetAside.HasMetadataToReview ? unlisted : [];
+        if (unlisted.Count > 0) return storage.SetAside.HasMetadataToReview ? unlisted : [.. unlisted.Where(isForgotten)];
         if (isFirst) storage.SetAside.EndReview();
         return [];
     }
