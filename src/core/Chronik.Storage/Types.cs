@@ -62,6 +62,9 @@ internal sealed record NodeIdentity(string ClusterId, NodeId NodeId, Guid Direct
     /// <summary>True while some partitions do not know yet that this node has taken its cluster over.</summary>
     public bool IsTakingOver { get; init; }
 
+    /// <summary>True from a take-over on, unless this node has seen that the old cluster still writes to its object store.</summary>
+    public bool MayTakeStore { get; init; }
+
     public bool IsFormed => ClusterId.Length > 0;
 
     /// <summary>A random id in the format of Kafka's cluster ids.</summary>

@@ -1,3 +1,4 @@
+using Chronik.Broker.Backup;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Model;
@@ -22,6 +23,8 @@ public sealed class FormerClusterTests
 
     private ObjectStoreOptions KeepsNothing => Quick(_store) with { KeepDeleted = TimeSpan.Zero };
 
+    private ObjectStoreOptions WatchesForEver => Quick(_store) with { HeartbeatInterval = TimeSpan.FromHours(1) };
+
     [Fact]
     public async Task A_take_over_keeps_the_only_copy_of_a_partition_that_the_survivor_lacked()
     {
@@ -35,6 +38,39 @@ public sealed class FormerClusterTests
         await DeleteFirstObjectAsync(empty);
 
         Assert.Subset(RangeKeys(_store, empty).ToHashSet(), only.ToHashSet());
+    }
+
+    [Fact]
+    public async Task The_backup_continues_after_a_restart_that_interrupts_the_watch_of_the_store()
+    {
+        (MemoryDisk disk, _) = await RunFirstClusterAsync();
+        TakeOverOn(disk);
+        NodeFixture watching = await NodeFixture.StartAsync(disk, objectStore: WatchesForEver);
+        await ServedAsync(watching);
+        Assert.False(watching.Storage.Identity.IsTakingOver);
+
+        await using NodeFixture heir = await watching.CrashAsync(objectStore: Quick(_store));
+
+        await UploadEachAsync(heir, await ServedAsync(heir), "new");
+        Assert.Equal(2, StoreKeys.LatestOwner(_store, default));
+    }
+
+    [Fact]
+    public async Task A_node_remembers_after_a_restart_that_the_old_cluster_still_used_the_store()
+    {
+        (MemoryDisk disk, _) = await RunFirstClusterAsync();
+        TakeOverOn(disk);
+        NodeFixture trial = await NodeFixture.StartAsync(disk, objectStore: WatchesForEver);
+        long heartbeats = 0;
+        await Eventually.TrueAsync(() =>
+        {
+            _store.TryCreate(StoreKeys.Heartbeat(1, new LeaderEpoch(99), ++heartbeats), ReadOnlyMemory<byte>.Empty, default);
+            return !trial.Storage.Identity.MayTakeStore;
+        });
+
+        await using NodeFixture restarted = await trial.CrashAsync(objectStore: Quick(_store));
+
+        Assert.False(new StoreSuccession(restarted.Node.Backup.Backups.Node, _store, Quick(_store)).IsPossible);
     }
 
     [Fact]

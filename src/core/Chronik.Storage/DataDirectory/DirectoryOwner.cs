@@ -92,6 +92,12 @@ internal sealed class DirectoryOwner
         lock (_identityLock) Save(Identity with { IsTakingOver = false });
     }
 
+    /// <summary>Writes that the old cluster keeps its object store; durable on return. Thread-safe.</summary>
+    public void LeaveStoreToPredecessor()
+    {
+        lock (_identityLock) Save(Identity with { MayTakeStore = false });
+    }
+
     private void Save(NodeIdentity identity)
     {
         IdentityFile.Write(_disk, _directory, identity);

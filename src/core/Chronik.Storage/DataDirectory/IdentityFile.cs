@@ -19,6 +19,7 @@ internal static class IdentityFile
     private const string StandbyKey = "standby";
     private const string PredecessorKey = "cluster.predecessor";
     private const string TakingOverKey = "cluster.taking-over";
+    private const string MayTakeStoreKey = "cluster.may-take-store";
     private const int OldestFormat = 1;
     private const int NewestFormat = 2; // Adds cluster.level.
 
@@ -48,6 +49,7 @@ internal static class IdentityFile
                 IsStandby = values.ContainsKey(StandbyKey),
                 Predecessor = values.GetValueOrDefault(PredecessorKey),
                 IsTakingOver = values.ContainsKey(TakingOverKey),
+                MayTakeStore = values.ContainsKey(MayTakeStoreKey),
             }
             : new NodeIdentity("", nodeId, directoryId, [])
             {
@@ -91,6 +93,7 @@ internal static class IdentityFile
             if (identity.IsStandby) text.Append($"{StandbyKey}=true\n");
             if (identity.Predecessor is not null) text.Append($"{PredecessorKey}={identity.Predecessor}\n");
             if (identity.IsTakingOver) text.Append($"{TakingOverKey}=true\n");
+            if (identity.MayTakeStore) text.Append($"{MayTakeStoreKey}=true\n");
         }
         else if (identity.Promises.Count > 0)
         {

@@ -67,6 +67,7 @@ internal sealed class StandbyDirectory : IDisposable
             MetadataVoters = [new MetadataVoter(Identity.NodeId, Identity.DirectoryId)],
             IsStandby = false,
             IsTakingOver = true,
+            MayTakeStore = true,
         };
         IdentityFile.Write(_disk, _directory, taken);
         Identity = taken;

@@ -6,12 +6,12 @@ namespace Chronik.Broker.Backup;
 /// <summary>After a take-over, makes this cluster the store's owner once the old cluster has written no heartbeat for a while.</summary>
 /// <remarks>
 /// A new heartbeat shows that the old cluster still runs, so the take-over may be only a trial. This class then gives up, and only 'chronik
-/// cluster restore' takes the store. It also gives up after a restart, because it may have seen a heartbeat before.
+/// cluster restore' takes the store. The node's identity keeps that verdict. Without one, a restart begins the watch again.
 /// </remarks>
 internal sealed class StoreSuccession(NodeContext node, IObjectStore store, ObjectStoreOptions options)
 {
     private Watch? _watch;
-    private volatile bool _hasGivenUp = !node.Storage.Identity.IsTakingOver;
+    private volatile bool _hasGivenUp = !node.Storage.Identity.MayTakeStore;
 
     public bool IsPossible => !_hasGivenUp;
 
@@ -27,9 +27,11 @@ internal sealed class StoreSuccession(NodeContext node, IObjectStore store, Obje
         watch ??= new Watch(last, heartbeats, node.Time.GetTimestamp());
 
         bool isOtherCluster = last.Owner.ClusterId != node.Storage.Identity.Predecessor;
+        bool hasNewHeartbeat = !watch.Heartbeats.IsSupersetOf(heartbeats);
         // Below level 6, a running cluster writes no heartbeats.
-        bool mayStillRun = watch.Heartbeats.Count == 0 || !watch.Heartbeats.IsSupersetOf(heartbeats);
+        bool mayStillRun = watch.Heartbeats.Count == 0 || hasNewHeartbeat;
         _hasGivenUp = isOtherCluster || mayStillRun || store.Exists(StoreKeys.Owner(last.Next), cancellation);
+        if (hasNewHeartbeat) node.Storage.Owner.LeaveStoreToPredecessor();
         _watch = watch;
         if (_hasGivenUp) return false;
         if (node.Time.GetElapsedTime(watch.Since) < StoreHeartbeat.WatchedIntervals * options.HeartbeatInterval) return false;
