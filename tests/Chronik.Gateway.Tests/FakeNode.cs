@@ -65,6 +65,10 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
 
     public bool IsStale { get; set; }
 
+    public bool HasLoadedMetadata { get; set; } = true;
+
+    bool IBrokerNode.HasLoadedMetadata => HasLoadedMetadata;
+
     FitnessReport IBrokerNode.Fitness => Fitness;
 
     bool IBrokerNode.IsStale => IsStale;

@@ -175,6 +175,8 @@ internal sealed class ChronikNode : IBrokerNode
 
     FitnessReport IBrokerNode.Fitness => Fitness;
 
+    bool IBrokerNode.HasLoadedMetadata => _parts.Published.IsLoaded;
+
     bool IBrokerNode.IsStale => Fitness.Reason == UnfitReason.CutOff || (Fitness.IsStalled && _parts.Node.Peers.HasPeerAhead);
 
     StrandedRequests IBrokerNode.StrandedRequests => _parts.StrandedRequests;

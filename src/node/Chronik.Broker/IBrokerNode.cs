@@ -24,6 +24,9 @@ internal interface IBrokerNode
     /// <summary>The committed metadata that this node has applied; empty until the node is ready.</summary>
     MetadataImage Metadata { get; }
 
+    /// <summary>False while a restarted node has reached no controller. Read this first: the metadata only get newer.</summary>
+    internal bool HasLoadedMetadata => true;
+
     BrokerSettings Settings { get; }
 
     /// <summary>Reads old records from the object store; null without one.</summary>

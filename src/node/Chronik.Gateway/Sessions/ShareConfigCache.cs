@@ -12,7 +12,10 @@ internal sealed class ShareConfigCache(IBrokerNode node)
     private string? _groupId;
     private ShareTerms _terms = ShareTerms.Default;
 
-    public ShareTerms Of(string groupId)
+    /// <summary>Outdated metadata may lack share.ordering. So every group keeps order then, which at worst slows it down.</summary>
+    public ShareTerms Of(string groupId) => node.HasLoadedMetadata ? Stored(groupId) : Stored(groupId) with { OrdersByKey = true };
+
+    private ShareTerms Stored(string groupId)
     {
         MetadataImage image = node.Metadata;
         if (groupId == _groupId && _image.TryGetTarget(out MetadataImage? parsed) && ReferenceEquals(parsed, image)) return _terms;
