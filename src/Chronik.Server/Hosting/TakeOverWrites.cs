@@ -36,13 +36,16 @@ internal sealed class TakeOverWrites : IWalCompletion
         return plan;
     }
 
-    /// <summary>Step 3: writes to every partition's log that this node is its only member, and how open transactions end.</summary>
+    /// <summary>
+    /// Step 3: writes to every partition's log that this node is its only member, how open transactions end, and the lost deliveries.
+    /// </summary>
     /// <exception cref="StorageException">Writing failed.</exception>
     public static void Write(NodeStorage storage, TakeOverPlan plan, TimeProvider time)
     {
         CopiedTransactions transactions = TransactionVerdicts.Find(storage, IsPartition, plan.Image);
         long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        IReadOnlyList<WalWrite> writes = TakeOver.Writes(storage, IsPartition, transactions, nowMs, plan.GapsOf);
+        ILookup<PartitionId, byte[]> lost = LostDeliveries.Find(storage, IsPartition, plan.IdOf);
+        IReadOnlyList<WalWrite> writes = TakeOver.Writes(storage, IsPartition, transactions, nowMs, plan.GapsOf, lost);
         TakeOverWrites completion = new(writes.Count);
         foreach (WalWrite write in writes)
         {

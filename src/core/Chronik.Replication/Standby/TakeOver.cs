@@ -94,9 +94,10 @@ internal static class TakeOver
     }
 
     /// <param name="gapsOf">How many times a partition skips <see cref="OffsetsLeftOut"/> and <see cref="EpochsLeftOut"/>.</param>
+    /// <param name="lostDeliveries">The result of <see cref="LostDeliveries.Find"/>. Each target gets these batches again.</param>
     internal static IReadOnlyList<WalWrite> Writes(
         NodeStorage storage, Func<PartitionId, bool> isPartition, CopiedTransactions transactions, long nowMs,
-        Func<PartitionId, int> gapsOf)
+        Func<PartitionId, int> gapsOf, ILookup<PartitionId, byte[]>? lostDeliveries = null)
     {
         Membership alone = new([storage.Identity.NodeId]);
         ILookup<PartitionId, CopiedTransaction> open = transactions.Open.ToLookup(txn => txn.Partition);
@@ -113,6 +114,7 @@ internal static class TakeOver
                 entries.AddHole((long)gaps * OffsetsLeftOut);
                 foreach (CopiedTransaction txn in open[partitionId])
                     entries.AddBatch(TransactionMarkers.Build(txn.ProducerId, txn.Epoch, txn.IsCommitted, coordinatorEpoch: 0, nowMs));
+                foreach (byte[] batch in lostDeliveries?[partitionId] ?? []) entries.AddBatch(batch);
             }
 
             // All transactions have ended, so the transaction log can start empty. Each transactional id then gets a new producer id, which

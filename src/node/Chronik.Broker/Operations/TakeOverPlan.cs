@@ -78,6 +78,12 @@ internal sealed class TakeOverPlan
         return wasRestored ? Recoveries + 1 : Recoveries;
     }
 
+    /// <summary>Null if the metadata do not have the partition.</summary>
+    public PartitionId? IdOf(TopicPartition name) =>
+        Image.Topics.TryGetValue(name.Topic, out TopicImage? topic) && name.Partition < topic.Partitions.Length
+            ? new PartitionId(topic.Id, name.Partition)
+            : null;
+
     /// <summary>The checkpoints with which the missing partitions start.</summary>
     /// <remarks>
     /// The end of a lost log is unknown. So the new log starts far above any offset and epoch that clients may have seen.
