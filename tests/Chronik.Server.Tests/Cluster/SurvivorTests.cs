@@ -1,3 +1,5 @@
+using Chronik.Broker;
+using Chronik.Broker.Operations;
 using Chronik.Gateway.Tests;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -45,7 +47,10 @@ public sealed class SurvivorTests
 
         Assert.Contains("so they start empty:\n  elsewhere: 0\n", await TakeOverAsync(cluster));
         Assert.Equal(Gap + 1, await ProduceAsync(cluster, "kept"));
+        Assert.Equal((0, false), await FetchAsync(cluster, "elsewhere", offset: 5)); // A consumer of the lost log waits.
         Assert.Equal(1_001 * Gap, await ProduceAsync(cluster, "elsewhere"));
+        Assert.Equal((0, true), await FetchAsync(cluster, "elsewhere", offset: 5));
+        await Eventually.TrueAsync(async () => await ShownCommitAsync(cluster, "elsewhere", offset: 5) == 1_000 * Gap);
         Assert.Equal(2, (await cluster[1].Operator!.DescribeAsync()).Partitions.UnderReplicated);
 
         foreach (int id in lost) await cluster.BeginAsync(id, 1, folder: $"new-{id}");
@@ -103,6 +108,21 @@ public sealed class SurvivorTests
     ];
 
     private static long? EndOf(ChronikHost host, string topic) => host.Node?.Find(new TopicPartition(topic, 0))?.View.HighWatermark.Value;
+
+    private static async Task<(int Error, bool HasRecords)> FetchAsync(TestCluster cluster, string topic, long offset)
+    {
+        using KafkaClient client = await KafkaClient.ConnectAsync((await cluster.LeaderAsync(topic)).KafkaEndpoints[0]);
+        FetchResponse answer = await client.CallAsync(KafkaClient.Fetch(topic, offset, maxWaitMs: 0), 12);
+        FetchResponse.PartitionData data = answer.Responses[0].Partitions[0];
+        return (data.ErrorCode, data.Records!.Length > 0);
+    }
+
+    private static async Task<long> ShownCommitAsync(TestCluster cluster, string topic, long offset)
+    {
+        TopicPartition name = new(topic, 0);
+        Dictionary<TopicPartition, HiddenJump> jumps = await ((IBrokerNode)cluster[1].Node!).FindHiddenJumpsAsync([name]);
+        return jumps.GetValueOrDefault(name).Show(offset);
+    }
 
     private static async Task<long> ProduceAsync(TestCluster cluster, string topic)
     {

@@ -46,6 +46,17 @@ internal static class ShownOffsets
         return kept;
     }
 
+    /// <summary>
+    /// A take-over starts a partition that it lacked at a multiple of <see cref="RecoveryGaps.OffsetsOfLostLog"/>. Returns that offset
+    /// while the log still starts there, and otherwise 0. A reader before it has missed no record of the new log.
+    /// </summary>
+    public static KafkaOffset LostLogEnd(this PartitionView view) =>
+        view.LogStartOffset.Value % RecoveryGaps.OffsetsOfLostLog == 0 ? view.LogStartOffset : KafkaOffset.Zero;
+
+    /// <summary>Moves a position in a lost log to the new log's start. A reset of its consumer could skip the new records.</summary>
+    public static KafkaOffset SkipLostLog(this PartitionView view, KafkaOffset position) =>
+        position >= KafkaOffset.Zero && position < view.LostLogEnd() ? view.LogStartOffset : position;
+
     public static bool IsJump(long offsets) => offsets > 0 && offsets % RecoveryGaps.Offsets == 0;
 
     private static KafkaOffset? BeforeJump(PartitionView view, KafkaOffset limit) =>

@@ -7,9 +7,11 @@ using Chronik.Replication;
 namespace Chronik.Broker.Operations;
 
 /// <summary>The offsets between the end that consumers see and the high watermark. They have no records.</summary>
-internal readonly record struct HiddenJump(long ShownEnd, long HighWatermark)
+/// <param name="LostLogEnd">See <see cref="ShownOffsets.LostLogEnd"/>. 0 if another node has answered.</param>
+internal readonly record struct HiddenJump(long ShownEnd, long HighWatermark, long LostLogEnd = 0)
 {
-    public bool Contains(long offset) => offset > ShownEnd && offset <= HighWatermark;
+    /// <summary>The position that consumers see for a committed offset. No record lies between the two.</summary>
+    public long Show(long offset) => offset > ShownEnd && offset <= HighWatermark ? ShownEnd : Math.Max(offset, LostLogEnd);
 }
 
 /// <summary>Finds the hidden jumps of partitions on any node (docs/decisions/shown-batches.md). Thread-safe.</summary>
@@ -30,7 +32,7 @@ internal sealed class HiddenJumps(NodeContext node, PartitionLocator locator, Lo
             if (locator.Locate(image, topic.Id, name.Partition) is not { Epoch.Value: >= RecoveryGaps.Epochs } location) continue;
             PartitionId id = new(topic.Id, name.Partition);
             if (location.Isr.Contains(node.Self) && partitions.Find(id)?.View is { Failure: null, IsRestoring: false } view)
-                jumps[name] = new HiddenJump(view.ShownEnd().Value, view.HighWatermark.Value);
+                jumps[name] = new HiddenJump(view.ShownEnd().Value, view.HighWatermark.Value, view.LostLogEnd().Value);
             else elsewhere.Add(id);
         }
 

@@ -163,10 +163,11 @@ internal sealed class FetchReader(FetchOperation operation)
         SetOffsets(item, view, data);
         bool canCompareEpochs = (view.IsLeader || item.Offset <= view.HighWatermark) && item.LastFetchedEpoch >= 0;
         bool diverges = canCompareEpochs && Diverges(item, partition, view, data, out error);
-        if (error == KafkaError.None && !diverges) error = CheckRange(item.Offset, view);
+        KafkaOffset from = view.SkipLostLog(item.Offset);
+        if (error == KafkaError.None && !diverges) error = CheckRange(from, view);
         if (error != KafkaError.None) return Refuse(index, item, data, error);
         if (diverges) MustAnswer = true;
-        else ReadRecords(index, item.Offset, partition, view, data);
+        else ReadRecords(index, from, partition, view, data);
         return new FetchResult(item, data, partition, view.HighWatermark)
         {
             Diverges = diverges,

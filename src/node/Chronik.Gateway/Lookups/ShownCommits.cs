@@ -26,15 +26,19 @@ internal static class ShownCommits
 
     /// <summary>
     /// Lowers committed offsets to the end of the partition that consumers see, if they lie in a <see cref="HiddenJump"/>: offsets without
-    /// records after that end. Otherwise tools would show a negative lag, and sarama would reset the group.
+    /// records after that end. Otherwise tools would show a negative lag, and sarama would reset the group. For the same client,
+    /// this raises an offset in a lost log to the new log's start.
     /// </summary>
     public static async Task ClampToShownEndsAsync(OffsetFetchResponse response, IBrokerNode node)
     {
-        List<Commit> commits = [.. CommitsOf(response).Where(commit => commit.Offset > 0)];
+        List<Commit> commits = [.. CommitsOf(response).Where(commit => commit.Offset >= 0)];
         Dictionary<TopicPartition, HiddenJump> jumps =
             await node.FindHiddenJumpsAsync(commits.Select(commit => commit.Partition)).ConfigureAwait(false);
         foreach (Commit commit in commits)
-            if (jumps.TryGetValue(commit.Partition, out HiddenJump jump) && jump.Contains(commit.Offset)) commit.SetOffset(jump.ShownEnd);
+        {
+            long shown = jumps.TryGetValue(commit.Partition, out HiddenJump jump) ? jump.Show(commit.Offset) : commit.Offset;
+            if (shown != commit.Offset) commit.SetOffset(shown);
+        }
     }
 
     // A response has topics below version 8, and groups from then on.
