@@ -96,6 +96,14 @@ internal static class TakeOverCommand
         output.WriteLine($"It has {all - plan.Missing.Count} of the {all} partitions that it knows.");
         List(plan.Behind, "It was not in sync for these, so they may lack many records:");
         List(plan.Missing, "It has nothing of these, so they start empty:");
+        if (plan.Targets().Any())
+            output.WriteLine("It writes only the latest lost deliveries again. If one of these topics was behind, it lacks earlier ones:");
+        foreach ((string target, string? schedule) in plan.Targets())
+        {
+            output.WriteLine(schedule is null
+                ? $"  {target}: to get its dead letters again, reset their groups with `chronik group reset`"
+                : $"  {target}: to get them again, run `chronik topic config {schedule} schedule.resume.at=TIME`");
+        }
 
         void List(List<PartitionId> partitions, string heading)
         {

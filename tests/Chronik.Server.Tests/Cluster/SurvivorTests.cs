@@ -76,6 +76,22 @@ public sealed class SurvivorTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    public async Task The_plan_names_the_topics_that_may_lack_deliveries()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1);
+        await TestCluster.CreateTopicAsync(cluster[1].Node!, "orders", 1, 1);
+        NewTopic later = new() { Name = "later", PartitionCount = 1, Configs = [new(ScheduleConfigs.Target, "orders")] };
+        NewTopic dead = new() { Name = "dead", PartitionCount = 1, Configs = [new(DeadLetterConfigs.Consent, "true")] };
+        await TestCluster.ApplyAsync(cluster[1].Node!, new CreateTopics([later, dead]), KafkaError.TopicAlreadyExists);
+
+        string plan = await TakeOverAsync(cluster);
+
+        Assert.Contains("  orders: to get them again, run `chronik topic config later schedule.resume.at=TIME`\n", plan);
+        Assert.Contains("  dead: to get its dead letters again", plan);
+    }
+
+    [Fact]
     public async Task A_damaged_folder_is_refused_and_stays_as_it_is()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1);

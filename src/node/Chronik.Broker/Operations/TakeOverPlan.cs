@@ -45,6 +45,19 @@ internal sealed class TakeOverPlan
     public List<PartitionId> Behind { get; } = [];
 
     /// <summary>
+    /// The topics that may lack deliveries, each with its schedule, or with null for dead letters. <see cref="LostDeliveries"/> reaches
+    /// back only to a source's checkpoint, and that does not say how far the deliveries had come in each partition of the target.
+    /// </summary>
+    public IEnumerable<(string Target, string? Schedule)> Targets()
+    {
+        foreach (TopicImage topic in Image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+        {
+            if (ScheduleConfigs.TargetOf(topic.Configs) is { } target) yield return (target, topic.Name);
+            if (topic.Configs.GetValueOrDefault(DeadLetterConfigs.Consent) == "true") yield return (topic.Name, null);
+        }
+    }
+
+    /// <summary>
     /// The number of recoveries (restores and take-overs), including this one. Each recovery skips a fixed number of producer ids, so the
     /// next producer id tells how many there were.
     /// </summary>
