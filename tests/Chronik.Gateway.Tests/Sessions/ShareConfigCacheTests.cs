@@ -17,4 +17,17 @@ public sealed class ShareConfigCacheTests
         host.Node.HasLoadedMetadata = true;
         Assert.False(settings.Of("billing").OrdersByKey);
     }
+
+    [Fact]
+    public async Task A_group_gets_only_committed_records_until_a_restarted_node_knows_its_isolation()
+    {
+        await using GatewayHost host = await GatewayHost.StartAsync();
+        ShareConfigCache settings = new(host.Node);
+
+        host.Node.HasLoadedMetadata = false;
+        Assert.True(settings.Of("billing").ReadsCommitted);
+
+        host.Node.HasLoadedMetadata = true;
+        Assert.False(settings.Of("billing").ReadsCommitted);
+    }
 }

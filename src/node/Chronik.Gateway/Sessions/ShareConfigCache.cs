@@ -12,8 +12,12 @@ internal sealed class ShareConfigCache(IBrokerNode node)
     private string? _groupId;
     private ShareTerms _terms = ShareTerms.Default;
 
-    /// <summary>Outdated metadata may lack share.ordering. So every group keeps order then, which at worst slows it down.</summary>
-    public ShareTerms Of(string groupId) => node.HasLoadedMetadata ? Stored(groupId) : Stored(groupId) with { OrdersByKey = true };
+    /// <summary>
+    /// Outdated metadata may lack share.ordering and share.isolation.level. So every group keeps order then, and gets only committed
+    /// records. That may slow it down, but it misses no committed record.
+    /// </summary>
+    public ShareTerms Of(string groupId) =>
+        node.HasLoadedMetadata ? Stored(groupId) : Stored(groupId) with { OrdersByKey = true, ReadsCommitted = true };
 
     private ShareTerms Stored(string groupId)
     {
