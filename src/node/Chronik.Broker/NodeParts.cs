@@ -130,7 +130,8 @@ internal sealed class NodeParts : IDisposable
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
             options.Cluster?.BootstrapExpect ?? 1);
         LeaderCalls leaders = new(identity.NodeId, Locator.LeaderOf, rpc.AskAsync);
-        Schedules = new ScheduleIds(new IdSearch(Partitions, leaders), new DeliveryRouter(Node, Partitions, leaders), Node.Time);
+        Schedules = new ScheduleIds(
+            new IdSearch(Partitions, leaders), new DeliveryRouter(Node, Partitions, leaders), Node.Time, metadata.ReadAsync);
         Node.SendDelivery = Schedules.Deliveries.SendAsync;
         Node.IsLeaderIntact = (leader, partitionId) => DamageChecks.AskLeaderAsync(rpc, leader, partitionId);
         _schemaLog = new SchemaLog(Node, Partitions, leaders);

@@ -27,7 +27,8 @@ internal sealed class NodeServices : IDisposable
         Tasks = new NodeTasks(node);
         LeaderCalls leaders = new(node.Self, id => sim.Calls.LeaderOf(node, id), (to, request) => sim.Calls.AskAsync(node, to, request));
         Moves = new DeliveryRouter(Context, Partitions, leaders);
-        Schedules = new ScheduleIds(new IdSearch(Partitions, leaders), Moves, time);
+        Schedules = new ScheduleIds(
+            new IdSearch(Partitions, leaders), Moves, time, () => Task.FromResult<MetadataImage?>(Context.Metadata.Image));
         SchemaLog = new SchemaLog(Context, Partitions, leaders) { PageBytes = 2_000 };
         RestartSetup restarts = new(Context, Partitions, node.Contacts, Announced, (to, request) => sim.Calls.AskAsync(node, to, request));
         Sync = new SyncCheck(restarts);

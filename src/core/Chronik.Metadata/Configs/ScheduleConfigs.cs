@@ -104,9 +104,12 @@ internal static class ScheduleConfigs
     }
 
     /// <summary>True if an id that is written to one partition must be looked for in the others.</summary>
-    public static bool SharesIds(TopicImage topic)
+    public static bool SharesIds(TopicImage topic) => topic.Partitions.Length > 1 && HasTopicScope(topic);
+
+    /// <summary>True if an id holds in all partitions of a schedule, also in those that this image does not show yet.</summary>
+    public static bool HasTopicScope(TopicImage topic)
     {
-        if (topic.Partitions.Length <= 1 || topic.Configs.IsEmpty) return false;
+        if (topic.Configs.IsEmpty) return false;
         bool isSchedule = TargetOf(topic.Configs) is not null;
         return isSchedule && topic.Configs.GetValueOrDefault(IdScope) != PartitionScope;
     }

@@ -8,7 +8,8 @@ using Chronik.Storage;
 namespace Chronik.Broker.Schedules;
 
 /// <summary>The services of a node that an <see cref="IdWrite"/> needs.</summary>
-internal sealed record ScheduleIds(IdSearch Search, DeliveryRouter Deliveries, TimeProvider Time);
+/// <param name="ReadMetadata">Gives the metadata with all that was committed before the call; null if no controller answers.</param>
+internal sealed record ScheduleIds(IdSearch Search, DeliveryRouter Deliveries, TimeProvider Time, Func<Task<MetadataImage?>> ReadMetadata);
 
 /// <summary>Applies the replacements and cancellations of one batch to the records in the schedule's other partitions.</summary>
 /// <remarks>
@@ -33,7 +34,6 @@ internal sealed class IdWrite
 
     private readonly ScheduleIds _node;
     private readonly PartitionId _partition;
-    private readonly int _partitionCount;
     private readonly bool _isTransactional;
     private readonly List<Instruction> _records; // Their offsets count from the batch's start.
 
@@ -41,7 +41,6 @@ internal sealed class IdWrite
     {
         _node = node;
         _partition = new PartitionId(topic.Id, partition);
-        _partitionCount = topic.Partitions.Length;
         _isTransactional = isTransactional;
         _records = records;
     }
@@ -152,7 +151,13 @@ internal sealed class IdWrite
         return problem;
     }
 
-    private Task<FoundIds> FindAsync() => _node.Search.FindAsync(_partition, _partitionCount, Ids);
+    /// <summary>This node's own metadata may lack an added partition that already has a record with one of the ids.</summary>
+    private async Task<FoundIds> FindAsync()
+    {
+        if (await _node.ReadMetadata() is not { } image) return new FoundIds([], "an added partition: no controller answers");
+        int partitionCount = image.TopicsById.GetValueOrDefault(_partition.Topic)?.Partitions.Length ?? 0;
+        return await _node.Search.FindAsync(_partition, partitionCount, Ids);
+    }
 
     /// <summary>Pairs the batch's last record for each id and key with the records that it matches in other partitions.</summary>
     private IEnumerable<(Instruction Own, FoundId Other)> PairsOf(FoundIds found)

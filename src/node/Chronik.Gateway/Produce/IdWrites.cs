@@ -11,7 +11,7 @@ using Chronik.Replication;
 
 namespace Chronik.Gateway.Produce;
 
-/// <summary>Runs an <see cref="IdWrite"/> for each batch of a request that names ids of a schedule with several partitions.</summary>
+/// <summary>Runs an <see cref="IdWrite"/> for each batch of a request that names ids which hold in all partitions.</summary>
 /// <remarks>
 /// A scheduled record replaces an older one with the same id, which may wait in another partition. So the other partitions are searched
 /// before the append, and older records are cancelled after it. Only then does <c>client</c> get the append's result. A slot is the index

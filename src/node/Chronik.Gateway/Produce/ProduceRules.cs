@@ -27,7 +27,7 @@ internal struct ProduceRules(GatewayServices services, ProduceRequest body, Requ
 {
     private TransactionConfirmation? _transaction; // For a request with a transactional id.
     private SchemaValidation? _schemas; // For a request with a topic that demands schemas, or with _schemas.
-    private IdWrites? _scheduleIds; // For a request with a schedule of several partitions.
+    private IdWrites? _scheduleIds; // For a request with a schedule whose ids hold in all partitions.
 
     /// <summary>True if a peer has sent the request on behalf of its client.</summary>
     public bool IsForwarded { get; } = Forwarder.IsForwarded(request.ClientId);
@@ -134,7 +134,7 @@ internal struct ProduceRules(GatewayServices services, ProduceRequest body, Requ
         foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
         {
             TopicImage? image = access?.IsDenied(topic) == true ? null : topic.FindImage(services.Node, request.Version);
-            if (image is not null && ScheduleConfigs.SharesIds(image))
+            if (image is not null && ScheduleConfigs.HasTopicScope(image))
             {
                 _scheduleIds ??= new IdWrites(services, request, sink);
                 _scheduleIds.Prepare(slot, image, topic.PartitionData);
