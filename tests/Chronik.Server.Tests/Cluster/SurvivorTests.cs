@@ -1,4 +1,3 @@
-using Chronik.Broker;
 using Chronik.Broker.Operations;
 using Chronik.Gateway.Tests;
 using Chronik.Metadata;
@@ -136,7 +135,7 @@ public sealed class SurvivorTests
     private static async Task<long> ShownCommitAsync(TestCluster cluster, string topic, long offset)
     {
         TopicPartition name = new(topic, 0);
-        Dictionary<TopicPartition, HiddenJump> jumps = await ((IBrokerNode)cluster[1].Node!).FindHiddenJumpsAsync([name]);
+        Dictionary<TopicPartition, HiddenJump> jumps = await cluster[1].Node!.FindHiddenJumpsAsync([name]);
         return jumps.GetValueOrDefault(name).Show(offset);
     }
 
