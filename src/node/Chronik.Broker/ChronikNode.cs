@@ -143,6 +143,8 @@ internal sealed class ChronikNode : IBrokerNode
 
     internal CatchUpProbe CatchUp => _parts.CatchUp;
 
+    internal ShareRouter Shares => _parts.Shares;
+
     internal StopCheck StopCheck => _parts.StopCheck;
 
     /// <summary>True if the node stops as if its process were killed.</summary>

@@ -1,5 +1,7 @@
+using Chronik.Broker.Coordinators;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
+using Chronik.Groups;
 using Chronik.Model;
 using Chronik.Persistence;
 using Chronik.Replication;
@@ -45,6 +47,34 @@ public sealed class TakeOverDeliveryTests
 
         await Eventually.TrueAsync(() => NodeFixture.Values(orders).Contains("new"));
         Assert.Equal([.. Scheduled, "new"], NodeFixture.Values(orders));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Only_a_new_share_group_skips_the_jobs_of_a_partition_that_the_survivor_lacked(bool isNewGroup)
+    {
+        (MemoryDisk disk, PartitionId lacked) = await DeliverAsync();
+        Change(disk, storage => storage.DeleteGroup(lacked, Assert.Null));
+        using (StandbyDirectory directory = StandbyDirectory.Open(disk, "/data", Self)) directory.TakeOver();
+        Change(disk, storage =>
+        {
+            foreach ((PartitionId id, Checkpoint empty) in new TakeOverPlan(storage).EmptyLogs())
+                storage.Checkpoint(id, empty, Assert.Null);
+        });
+        Change(disk, storage =>
+        {
+            foreach (WalWrite write in TakeOver.Writes(storage, IsPartition, CopiedTransactions.None, nowMs: 0)) storage.Wal.Append(write);
+        });
+        await using NodeFixture heir = await NodeFixture.StartAsync(disk);
+        Partition orders = await ServedAsync(heir);
+        await heir.AppendAsync(orders, "job");
+
+        ShareStatePartition atEnd = new(lacked.Topic.Value, lacked.Partition, Offset: -1, SharePlace.Latest);
+        await heir.Node.Shares.ApplyHereAsync(new ShareStateRequest("billing", ShareOrderKind.Begin, Epoch: 1, [atEnd], isNewGroup));
+
+        await Eventually.TrueAsync(() => orders.View.Shares.Find("billing") is not null);
+        Assert.Equal(isNewGroup ? orders.View.HighWatermark : orders.View.LogStartOffset, orders.View.Shares.Find("billing")!.Start);
     }
 
     private static bool IsPartition(PartitionId partitionId) => !PersistenceGroup.Contains(partitionId);

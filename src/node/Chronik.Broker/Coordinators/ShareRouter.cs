@@ -91,7 +91,7 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         if (request.Kind != ShareOrderKind.Describe)
         {
             TaskCompletionSource<KafkaError> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            KafkaOffset wantedStart = await StartOfAsync(target, partition).ConfigureAwait(false);
+            KafkaOffset wantedStart = await StartOfAsync(request, target, partition).ConfigureAwait(false);
             CoordinatorOrder order = new(request.GroupId, request.Kind, new LeaderEpoch(request.Epoch), wantedStart, answer.SetResult);
             partition.Share(order with { IsNewGroup = request.IsNewGroup });
             error = await answer.Task.ConfigureAwait(false);
@@ -127,10 +127,12 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
     }
 
     /// <summary>The offset at which the group is to begin; unknown for the end of the log.</summary>
-    private async Task<KafkaOffset> StartOfAsync(ShareStatePartition target, Partition partition)
+    private async Task<KafkaOffset> StartOfAsync(ShareStateRequest request, ShareStatePartition target, Partition partition)
     {
         PartitionView view = partition.View;
         if (target.Offset >= 0) return new KafkaOffset(target.Offset);
+        // The group's position may have been lost with the log in a take-over. Beginning at the end would then skip the new jobs.
+        if (request is { Kind: ShareOrderKind.Begin, IsNewGroup: false } && view.LostLogEnd().Value > 0) return view.LogStartOffset;
         if (target.SinceMs == SharePlace.Latest) return KafkaOffset.Unknown;
         if (target.SinceMs < 0) return view.LogStartOffset; // SharePlace.Earliest.
         IEnumerable<RemoteRange> onlyStored = view.Remote.Listed.TakeWhile(range => range.First < view.Log.LogStartOffset);
