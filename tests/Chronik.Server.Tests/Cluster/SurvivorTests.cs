@@ -1,3 +1,4 @@
+using Chronik.Broker.Operations;
 using Chronik.Gateway.Tests;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -45,7 +46,10 @@ public sealed class SurvivorTests
 
         Assert.Contains("so they start empty:\n  elsewhere: 0\n", await TakeOverAsync(cluster));
         Assert.Equal(Gap + 1, await ProduceAsync(cluster, "kept"));
+        Assert.Equal((0, false), await FetchAsync(cluster, "elsewhere", offset: 5)); // A consumer of the lost log waits.
         Assert.Equal(1_001 * Gap, await ProduceAsync(cluster, "elsewhere"));
+        Assert.Equal((0, true), await FetchAsync(cluster, "elsewhere", offset: 5));
+        await Eventually.TrueAsync(async () => await ShownCommitAsync(cluster, "elsewhere", offset: 5) == 1_000 * Gap);
         Assert.Equal(2, (await cluster[1].Operator!.DescribeAsync()).Partitions.UnderReplicated);
 
         foreach (int id in lost) await cluster.BeginAsync(id, 1, folder: $"new-{id}");
@@ -68,6 +72,22 @@ public sealed class SurvivorTests
         }
 
         Assert.Equal(((1 + 2 + 3) * Gap) + 1, await ProduceAsync(cluster, "t"));
+    }
+
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task The_plan_names_the_topics_that_may_lack_deliveries()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1);
+        await TestCluster.CreateTopicAsync(cluster[1].Node!, "orders", 1, 1);
+        NewTopic later = new() { Name = "later", PartitionCount = 1, Configs = [new(ScheduleConfigs.Target, "orders")] };
+        NewTopic dead = new() { Name = "dead", PartitionCount = 1, Configs = [new(DeadLetterConfigs.Consent, "true")] };
+        await TestCluster.ApplyAsync(cluster[1].Node!, new CreateTopics([later, dead]), KafkaError.TopicAlreadyExists);
+
+        string plan = await TakeOverAsync(cluster);
+
+        Assert.Contains("  orders: to get them again, run `chronik topic config later schedule.resume.at=TIME`\n", plan);
+        Assert.Contains("  dead: to get its dead letters again", plan);
     }
 
     [Fact]
@@ -103,6 +123,21 @@ public sealed class SurvivorTests
     ];
 
     private static long? EndOf(ChronikHost host, string topic) => host.Node?.Find(new TopicPartition(topic, 0))?.View.HighWatermark.Value;
+
+    private static async Task<(int Error, bool HasRecords)> FetchAsync(TestCluster cluster, string topic, long offset)
+    {
+        using KafkaClient client = await KafkaClient.ConnectAsync((await cluster.LeaderAsync(topic)).KafkaEndpoints[0]);
+        FetchResponse answer = await client.CallAsync(KafkaClient.Fetch(topic, offset, maxWaitMs: 0), 12);
+        FetchResponse.PartitionData data = answer.Responses[0].Partitions[0];
+        return (data.ErrorCode, data.Records!.Length > 0);
+    }
+
+    private static async Task<long> ShownCommitAsync(TestCluster cluster, string topic, long offset)
+    {
+        TopicPartition name = new(topic, 0);
+        Dictionary<TopicPartition, HiddenJump> jumps = await cluster[1].Node!.FindHiddenJumpsAsync([name]);
+        return jumps.GetValueOrDefault(name).Show(offset);
+    }
 
     private static async Task<long> ProduceAsync(TestCluster cluster, string topic)
     {
