@@ -245,7 +245,7 @@ internal sealed record Parameters
 
     public long RetentionBytes { get; init; } = -1;
 
-    /// <summary>True if no retention is chosen. The clients' timestamps are decades old, so each record expires once it is finished.</summary>
+    /// <summary>No retention is chosen. The clients' timestamps are decades old, so each record expires once it is finished.</summary>
     public bool HasDefaultRetention { get; init; }
 
     // Faults, by the mean time between two of a kind.
@@ -359,6 +359,8 @@ internal sealed record Parameters
     public Parameters WithTransactions() => this with { HasTransactions = true, Partitions = Math.Max(2, Partitions) };
 
     public Parameters WithMembers() => this with { HasMembers = true, HasShares = true };
+
+    public Parameters WithDefaultRetention() => this with { HasDefaultRetention = true, RetentionBytes = -1, RetentionEvery = 300_000 };
 
     /// <summary>Adds a schedule, and the retention that must spare its records.</summary>
     public Parameters WithSchedule() => this with { HasSchedule = true, RetentionEvery = 500_000 };

@@ -181,7 +181,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Replica is ReplicaFault.IndexAborted or ReplicaFault.TrustSavedIndex ? RunKind.Keys
         : Replica is >= ReplicaFault.DeliverBeforeCommit and <= ReplicaFault.DeleteWaiting ? RunKind.Schedule
         : Shell == ShellFault.AnswerBeforeCancel ? RunKind.Schedule
-        : Replica == ReplicaFault.DeleteUnfinished ? RunKind.Default
+        : Replica == ReplicaFault.DeleteUnfinished ? RunKind.Unfinished
         : Replica is ReplicaFault.FinishDeadApart or ReplicaFault.SkipPause ? RunKind.Letters
         : RunKind.Plain;
 

@@ -366,7 +366,7 @@ internal sealed class ChronikNode : IBrokerNode
     internal IEnumerable<Partition> LocalReplicas => _parts.Partitions.All;
 
     /// <inheritdoc cref="NodeContext.FindNeededByLetters"/>
-    internal LetterSurvey? FindNeededByLetters
+    internal LetterSurvey FindNeededByLetters
     {
         get => _parts.Node.FindNeededByLetters;
         set => _parts.Node.FindNeededByLetters = value;

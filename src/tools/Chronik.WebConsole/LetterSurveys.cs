@@ -20,22 +20,30 @@ internal sealed class LetterSurveys(ConsoleHost host)
 
     private MetadataImage Image => host.Node.Metadata;
 
-    /// <inheritdoc cref="IDeliveryTargets.FindNeededAsync"/>
-    public Task<IReadOnlyList<NeededRecord>> FindNeededAsync(IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from)
+    /// <inheritdoc cref="IDeliveryTargets.FindNeeded"/>
+    public void FindNeeded(IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from, Action<NeededByLetters> answer)
     {
         long askedAt = Stopwatch.GetTimestamp();
-        return Task.Run<IReadOnlyList<NeededRecord>>(async () =>
-        {
-            List<NeededRecord> needed = [];
-            foreach (string name in letterTopics)
-            {
-                if (Image.Topics.GetValueOrDefault(name) is not { } topic) continue;
-                if (await SurveyOf(topic).FirstInAsync(partition, from.Value, askedAt) is { } offset)
-                    needed.Add(new NeededRecord(LetterMarks.GroupOf(name), new KafkaOffset(offset)));
-            }
+        _ = Task.Run(async () => answer(await FindAsync(letterTopics, partition, from.Value, askedAt)));
+    }
 
-            return needed;
-        });
+    private async Task<NeededByLetters> FindAsync(IReadOnlyList<string> letterTopics, TopicPartition partition, long from, long askedAt)
+    {
+        List<NeededRecord> needed = [];
+        try
+        {
+            foreach (TopicImage topic in letterTopics.Select(Image.Topics.GetValueOrDefault).OfType<TopicImage>())
+            {
+                if (await SurveyOf(topic).FirstInAsync(partition, from, askedAt) is { } offset)
+                    needed.Add(new NeededRecord(LetterMarks.GroupOf(topic.Name), new KafkaOffset(offset)));
+            }
+        }
+        catch (Exception e) // Without an answer, the replica would never ask again.
+        {
+            return new([], e.Message);
+        }
+
+        return new(needed);
     }
 
     private Survey SurveyOf(TopicImage topic)

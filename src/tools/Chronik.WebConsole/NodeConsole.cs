@@ -22,7 +22,7 @@ internal sealed class NodeConsole : IDisposable
         TimeSpan step = TimeSpan.FromSeconds(Samples.StepSeconds);
         _steps = TimeProvider.System.CreateTimer(_ => StepRates(), null, step, step);
         host.Node.Answers = new NodeReporter(host, this, _samples, clusterSamples).AnswerAsync;
-        host.Node.FindNeededByLetters = new LetterSurveys(host).FindNeededAsync;
+        host.Node.FindNeededByLetters = new LetterSurveys(host).FindNeeded;
     }
 
     public ClusterView View { get; }

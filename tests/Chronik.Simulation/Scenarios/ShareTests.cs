@@ -29,6 +29,10 @@ public sealed class ShareTests
     public void Each_key_keeps_its_order_despite_faults() => Scenario.Seeds(RunKind.Ordered, 24);
 
     [Fact]
+    [Trait("Tier", "2")]
+    public void The_default_retention_deletes_no_unfinished_job_despite_faults() => Scenario.Seeds(RunKind.Unfinished, 12);
+
+    [Fact]
     public void A_group_finishes_everything()
     {
         using Scenario scenario = new(Parameters.Calm(1) with { HasShares = true });

@@ -23,7 +23,7 @@ internal sealed class NodeServices : IDisposable
         TimeProvider time = sim.Plant.Shell == ShellFault.TrustOwnClock ? Clock.Machine : Clock;
         PartitionLimits limits = NodeSettings.LimitsOf(sim.Parameters);
         Context = new NodeContext(node.Self, storage, sim.Buffers, time, null!, limits, null!, null!) { Settings = sim.Decisions.Settings };
-        Context.FindNeededByLetters = (_, _, _) => Task.FromResult<IReadOnlyList<NeededRecord>>([]); // Each letter is handled at once.
+        Context.FindNeededByLetters = (_, _, _, answer) => answer(new([])); // Each letter is handled at once.
         Tasks = new NodeTasks(node);
         LeaderCalls leaders = new(node.Self, id => sim.Calls.LeaderOf(node, id), (to, request) => sim.Calls.AskAsync(node, to, request));
         Moves = new DeliveryRouter(Context, Partitions, leaders);

@@ -25,13 +25,13 @@ internal sealed class FirstTopics
         Apply([new LevelChanged(FeatureLevel.Newest)]);
         Apply(Decide(new RegisterBroker(new NodeId(0), [new BrokerEndpoint("PLAINTEXT", "localhost", 9092)], null)).Records);
         if (_run.Partitions > 0) Add(Topics.Data, _run.Partitions, [], Wishes());
-        if (_run.HasTransactions) Add(Topics.TransactionLog, 1, [], []);
-        if (_run.HasMembers) Add(Topics.GroupLog, 1, [], []);
+        if (_run.HasTransactions) AddCoordinatorLog(Topics.TransactionLog);
+        if (_run.HasMembers) AddCoordinatorLog(Topics.GroupLog);
         if (_run.HasSchemas) Add(TopicNames.Schemas, 1, ["cleanup.policy=compact", "durability=fsync"], []);
         if (_run.HasVersions) AddEvents();
         if (_run.HasSchedule) Add(Topics.Later, 1 + _random.Next(2), [.. ScheduleClient.Settings], Wishes());
         if (_run.HasLetters) AddLetters();
-        if (_run.HasConsumer) Add(Topics.Offsets, 1, [], []);
+        if (_run.HasConsumer) AddCoordinatorLog(Topics.Offsets);
         if (_run.HasImport) AddImported();
     }
 
@@ -47,6 +47,9 @@ internal sealed class FirstTopics
         if (_run.Store is { LocalBytes: >= 0 } store) wishes.Add($"local.retention.bytes={store.LocalBytes}");
         return [$"retention.bytes={_run.RetentionBytes}", .. _random.Shuffled(wishes.Count).Select(i => wishes[i])];
     }
+
+    /// <summary>In a real cluster, these topics have cleanup.policy=compact, so no retention applies.</summary>
+    private void AddCoordinatorLog(string name) => Add(name, 1, _run.HasDefaultRetention ? ["retention.ms=-1"] : [], []);
 
     private void AddEvents()
     {

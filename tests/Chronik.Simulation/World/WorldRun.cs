@@ -40,7 +40,7 @@ internal static class WorldRun
         drawn = drawn with { HasOrder = drawn.HasShares && seed % 2 == 1 };
         drawn = drawn with { HasDispatcher = drawn is { HasShares: true, ShortageEvery: > 0, Store: null } }; // It reads no store.
         if (drawn is { HasShares: true, Store: null, HasImport: false, HasStandby: false } && seed % 3 == 0)
-            drawn = drawn with { HasDefaultRetention = true, RetentionBytes = -1, RetentionEvery = 300_000 };
+            drawn = drawn.WithDefaultRetention();
         return drawn is { Store: { LocalBytes: >= 0 } store, HasStandby: false } && random.Chance(0.6) ? WithLongCopy(drawn, store) : drawn;
     }
 

@@ -44,12 +44,7 @@ public sealed class DeadLetterTests : DeliveryRig
     public void The_default_retention_asks_for_open_letters_once_they_have_arrived_and_waits_for_the_answer()
     {
         _replica.Configure(Config with { SparesUnfinished = true });
-        List<TaskCompletionSource<IReadOnlyList<NeededRecord>>> surveys = [];
-        _targets.Survey = () =>
-        {
-            surveys.Add(new());
-            return surveys[^1].Task;
-        };
+        List<Action<NeededByLetters>> surveys = _targets.Surveys;
         Reject();
         Acknowledge(0, AcknowledgeType.Accept);
         Acknowledge(2, AcknowledgeType.Accept);
@@ -57,12 +52,12 @@ public sealed class DeadLetterTests : DeliveryRig
         Assert.Equal(["bad"], DeliverAfter(0));
         Assert.Equal((0, 0, 1), (ApplyRetention(), ApplyRetention(), surveys.Count));
 
-        surveys[0].SetException(new IOException("no leader"));
+        surveys[0](new([], "no leader"));
         Assert.Equal((0, 2), (ApplyRetention(), surveys.Count));
-        surveys[1].SetResult([new NeededRecord("letters", new KafkaOffset(1))]);
+        surveys[1](new([new NeededRecord("letters", new KafkaOffset(1))]));
         Assert.Equal(1, ApplyRetention());
         Assert.Equal("letters", Assert.Single(_replica.Statistics.Holds).Group);
-        surveys[2].SetResult([]);
+        surveys[2](new([]));
         Assert.Equal(3, ApplyRetention());
     }
 

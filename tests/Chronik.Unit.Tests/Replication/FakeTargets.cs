@@ -22,9 +22,9 @@ internal sealed class FakeTargets : IDeliveryTargets
 
     public bool MayCopy(DeadLetterConfig letters, string source) => true;
 
-    /// <summary>Answers each search for the records that open letters need.</summary>
-    public Func<Task<IReadOnlyList<NeededRecord>>> Survey { get; set; } = () => Task.FromResult<IReadOnlyList<NeededRecord>>([]);
+    /// <summary>For each search for the records that open letters need: its answer, which the test gives.</summary>
+    public List<Action<NeededByLetters>> Surveys { get; } = [];
 
-    public Task<IReadOnlyList<NeededRecord>> FindNeededAsync(
-        IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from) => Survey();
+    public void FindNeeded(IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from, Action<NeededByLetters> answer) =>
+        Surveys.Add(answer);
 }

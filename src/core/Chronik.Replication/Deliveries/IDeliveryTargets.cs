@@ -17,10 +17,11 @@ internal interface IDeliveryTargets
 
     /// <summary>
     /// For each of these dead-letter topics, finds the first record of a partition that is an open letter, or that one needs as its
-    /// original. The search sees all letters that had arrived before this call, and fails if it cannot read them.
+    /// original. The search sees all letters that had arrived before this call.
     /// </summary>
     /// <param name="from">Earlier records are deleted already.</param>
-    Task<IReadOnlyList<NeededRecord>> FindNeededAsync(IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from);
+    /// <param name="answer">Called once, on any thread.</param>
+    void FindNeeded(IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from, Action<NeededByLetters> answer);
 }
 
 /// <summary>For replicas without metadata.</summary>
@@ -34,6 +35,6 @@ internal sealed class NoDeliveryTargets : IDeliveryTargets
 
     public bool MayCopy(DeadLetterConfig letters, string source) => false;
 
-    public Task<IReadOnlyList<NeededRecord>> FindNeededAsync(
-        IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from) => Task.FromResult<IReadOnlyList<NeededRecord>>([]);
+    public void FindNeeded(IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from, Action<NeededByLetters> answer) =>
+        answer(new([]));
 }

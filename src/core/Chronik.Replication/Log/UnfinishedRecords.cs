@@ -7,6 +7,9 @@ namespace Chronik.Replication;
 /// <param name="Group">A share group, or the group that marks the handled letters of a dead-letter topic.</param>
 internal readonly record struct NeededRecord(string Group, KafkaOffset Offset);
 
+/// <param name="Problem">Why the letters cannot be read; null if <paramref name="Records"/> is complete.</param>
+internal sealed record NeededByLetters(IReadOnlyList<NeededRecord> Records, string? Problem = null);
+
 /// <summary>A group for which a leader keeps records beyond their retention.</summary>
 /// <param name="Bytes">The size of the local segments that have expired, and stay for this group.</param>
 internal readonly record struct RetentionHold(string Group, long Bytes);
@@ -25,7 +28,10 @@ internal sealed class UnfinishedRecords(GroupContext group, StateMachine machine
     private IReadOnlyList<NeededRecord> _neededByLetters = []; // The last answer.
     private bool _hasLoggedFailure;
 
-    private sealed record Question(Term Term, KafkaOffset Before, Task<IReadOnlyList<NeededRecord>> Answer);
+    private sealed record Question(Term Term, KafkaOffset Before)
+    {
+        public NeededByLetters? Answer { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    }
 
     /// <summary>Returns the offset before which the expired records may go, and publishes the groups that keep the others.</summary>
     public KafkaOffset Spare(KafkaOffset expiredTo)
@@ -67,17 +73,16 @@ internal sealed class UnfinishedRecords(GroupContext group, StateMachine machine
             return logStart;
         }
 
-        if (!question.Answer.IsCompleted) return logStart;
+        if (question.Answer is not { } answer) return logStart;
         _question = null;
-        if (!question.Answer.IsCompletedSuccessfully)
+        if (answer.Problem is { } problem)
         {
-            string? cause = question.Answer.Exception?.InnerException?.Message;
-            if (!_hasLoggedFailure) group.Effects.Log($"{group.Name}: retention waits until it knows the open dead letters: {cause}");
+            if (!_hasLoggedFailure) group.Effects.Log($"{group.Name}: retention waits until it knows the open dead letters: {problem}");
             _hasLoggedFailure = true;
             return logStart;
         }
 
-        (_neededByLetters, _hasLoggedFailure) = (question.Answer.Result, false);
+        (_neededByLetters, _hasLoggedFailure) = (answer.Records, false);
         return FirstOf(_neededByLetters, question.Before < finishedTo ? question.Before : finishedTo);
     }
 
@@ -90,10 +95,11 @@ internal sealed class UnfinishedRecords(GroupContext group, StateMachine machine
 
     private void Ask(string[] letterTopics, KafkaOffset before)
     {
-        Task<IReadOnlyList<NeededRecord>> answer = group.Node.Targets.FindNeededAsync(letterTopics, group.Name, machine.LogStartOffset);
-        _question = new Question(group.Core.Term, before, answer);
-        _ = answer.ContinueWith(
-            _ => group.Effects.Schedule(ReplicaTask.ApplyRetention), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default);
+        Question question = _question = new Question(group.Core.Term, before);
+        group.Node.Targets.FindNeeded(letterTopics, group.Name, machine.LogStartOffset, answer =>
+        {
+            question.Answer = answer;
+            group.Effects.Schedule(ReplicaTask.ApplyRetention);
+        });
     }
 }

@@ -67,8 +67,8 @@ internal sealed record NodeContext(
     /// <summary>Brings a batch to the leader of another partition. Set before a replica starts.</summary>
     public Func<Delivery, Task<DeliverySent>>? SendDelivery { get; set; }
 
-    /// <summary>Null until the host sets it: the search reads the letters as a Kafka client.</summary>
-    public LetterSurvey? FindNeededByLetters { get; set; }
+    /// <summary>The host sets this, because the search reads the letters as a Kafka client.</summary>
+    public LetterSurvey FindNeededByLetters { get; set; } = static (_, _, _, answer) => answer(new([], "the node is starting"));
 
     /// <summary>Asks a partition's leader whether it knows of no damage in its log. Set before a replica starts.</summary>
     public Func<NodeId, PartitionId, Task<bool>> IsLeaderIntact { get; set; } = static (_, _) => Task.FromResult(true);

@@ -5,9 +5,9 @@ using Chronik.Security;
 
 namespace Chronik.Broker.Partitions;
 
-/// <inheritdoc cref="IDeliveryTargets.FindNeededAsync"/>
-internal delegate Task<IReadOnlyList<NeededRecord>> LetterSurvey(
-    IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from);
+/// <inheritdoc cref="IDeliveryTargets.FindNeeded"/>
+internal delegate void LetterSurvey(
+    IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from, Action<NeededByLetters> answer);
 
 /// <summary>Looks up the target topics of scheduled records and dead letters in this node's metadata.</summary>
 internal sealed class NodeDeliveryTargets(NodeContext node) : IDeliveryTargets
@@ -30,8 +30,6 @@ internal sealed class NodeDeliveryTargets(NodeContext node) : IDeliveryTargets
         return LetterAuthor.MayRead(authorizer, node.Metadata.LastRead.Image.Security.Acls, author, source);
     }
 
-    public Task<IReadOnlyList<NeededRecord>> FindNeededAsync(
-        IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from) =>
-        node.FindNeededByLetters?.Invoke(letterTopics, partition, from)
-        ?? Task.FromException<IReadOnlyList<NeededRecord>>(new InvalidOperationException("the node is starting"));
+    public void FindNeeded(IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from, Action<NeededByLetters> answer) =>
+        node.FindNeededByLetters(letterTopics, partition, from, answer);
 }
