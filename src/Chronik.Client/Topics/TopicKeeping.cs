@@ -10,13 +10,14 @@ internal static class TopicKeeping
     private const string Retention = "retention.ms";
     private const string DefaultRetention = "604800000";
 
+    /// <summary>A broker's log.retention.hours has the source "default", too, so only the value shows that it was chosen.</summary>
+    public static bool IsDefaultRetention(SettingRow row) => row is { Name: Retention, Source: "default", Value: DefaultRetention };
+
     /// <summary>A broadcast reads its whole topic at each start, so the records are state.</summary>
     /// <exception cref="ClientException">A temporary failure.</exception>
     public static Task KeepStateAsync(KafkaCluster cluster, string topic, Action<string> warn) =>
         SetAsync(cluster, topic, Retention, "-1", "the broadcast's records", warn, isNeeded: rows =>
-            // A broker's log.retention.hours has the source "default", too, so only the value shows that it was chosen.
-            rows.Any(row => row is { Name: Retention, Source: "default", Value: DefaultRetention })
-            && rows.Any(row => row is { Name: "cleanup.policy", Value: "delete" }));
+            rows.Any(IsDefaultRetention) && rows.Any(row => row is { Name: "cleanup.policy", Value: "delete" }));
 
     /// <summary>The brokers keep the open letters of a topic that has this setting. Brokers without it are left alone.</summary>
     /// <exception cref="ClientException">A temporary failure.</exception>

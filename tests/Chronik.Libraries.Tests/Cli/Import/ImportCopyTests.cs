@@ -30,6 +30,20 @@ public sealed class ImportCopyTests(ImportFixture import) : IClassFixture<Import
         Assert.Matches("retention.ms\t2592000000\ttopic", await import.Target.OutputAsync("topic config live"));
     }
 
+    [Fact]
+    public async Task A_default_retention_stays_a_default_unless_this_cluster_has_another()
+    {
+        await import.Source.OutputAsync("topic create unchosen");
+        await import.CopyAsync("unchosen");
+        Assert.Matches("retention.ms\t604800000\tdefault", await import.Target.OutputAsync("topic config unchosen"));
+
+        await import.Source.OutputAsync("topic create shortened");
+        await import.Target.OutputAsync("cluster config log.retention.ms=3d");
+        await import.CopyAsync("shortened");
+        await import.Target.OutputAsync("cluster config --reset log.retention.ms");
+        Assert.Matches("retention.ms\t604800000\ttopic", await import.Target.OutputAsync("topic config shortened"));
+    }
+
     [Theory]
     [InlineData("inside", 5_000_000_001, 1)]
     [InlineData("emptied", 6_000_000_000, 0)]

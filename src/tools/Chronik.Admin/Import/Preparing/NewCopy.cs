@@ -28,6 +28,12 @@ internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<str
             await CopiedValidation.ReadAsync(clusters, topics, settings.Values.SelectMany(CopiedSettings.Translate));
         IEnumerable<ImportTopic> described = missing.Where(topic => settings.ContainsKey(topic.Name));
         NewCopy[] copies = [.. described.Select(topic => Of(topic, settings[topic.Name], options, brokers, validation))];
+
+        // A copy of Kafka's default would count as chosen here, and delete unfinished jobs.
+        NewCopy[] withDefault = Array.FindAll(copies, copy => settings[copy.Topic.Name].Any(TopicKeeping.IsDefaultRetention));
+        bool isChosenHere = options.Settings.Any(one => one.Name == TopicConfigs.RetentionMs);
+        if (withDefault.Length > 0 && !isChosenHere && await HasSameDefaultAsync(clusters.Target, withDefault[0]))
+            Array.ForEach(withDefault, copy => copy.Settings.Remove(TopicConfigs.RetentionMs));
         return Array.ConvertAll(copies, copy => copy.AboveSourceEpochs());
     }
 
@@ -67,6 +73,14 @@ internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<str
         if (created.ErrorCode != 0 || created.ReplicationFactor == before) return Notes;
         string reason = before == 2 ? ". With 2, Chronik would need both" : "";
         return [.. Notes, $"{Words.Count(created.ReplicationFactor, "replica")} here, {before} at the source{reason}"];
+    }
+
+    /// <summary>True if a new topic here gets the retention of a copy by default. A dry run shows the defaults.</summary>
+    private static async Task<bool> HasSameDefaultAsync(KafkaCluster target, NewCopy copy)
+    {
+        CreateTopicsResponse.CreatableTopicResult plain =
+            (await TopicChanges.CreateAsync(target, [copy.Topic.Name], 1, TopicChanges.Default, [], isDry: true))[0];
+        return plain.Configs?.Find(one => one.Name == TopicConfigs.RetentionMs)?.Value == copy.Settings[TopicConfigs.RetentionMs];
     }
 
     private NewCopy AboveSourceEpochs()
