@@ -32,7 +32,7 @@ builder.Services.AddAkka("bank", akka => akka
         o.ClusterAddress = $"127.0.0.1:{brokerPorts[node - 1]}";
         foreach (string port in brokerPorts) o.Seeds.Add($"127.0.0.1:{port}");
     })
-    .WithChronikJournal("bank", o => o.ReplicationFactor = 3)
+    .WithChronikJournal("bank")
     .WithRemoting("127.0.0.1", int.Parse(actorPorts[node - 1]))
     .WithClustering(new ClusterOptions { SeedNodes = [.. actorPorts.Select(port => $"akka.tcp://bank@127.0.0.1:{port}")] })
     .AddHocon("akka.cluster.split-brain-resolver.stable-after = 7s", HoconAddMode.Prepend) // The default of 20 s suits larger clusters.

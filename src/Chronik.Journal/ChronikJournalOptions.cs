@@ -8,7 +8,7 @@ public sealed class ChronikJournalOptions
     /// <summary>How long a write or a read is retried, for example during an election. Then it fails. From 1 second to 1 hour.</summary>
     public TimeSpan Timeout { get; set; } = JournalSettings.DefaultTimeout;
 
-    /// <summary>The number of replicas of new topics. Null for one on each running broker, at most 3.</summary>
+    /// <summary>The number of replicas of new topics. Null for the brokers' default, which grows with the cluster.</summary>
     public short? ReplicationFactor { get; set; }
 
     /// <summary>Adds event adapters, for example one that tags events.</summary>

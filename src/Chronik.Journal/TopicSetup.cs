@@ -10,7 +10,6 @@ namespace Chronik.Journal;
 /// <summary>One of the journal's topics, and the settings that it must have.</summary>
 internal sealed record TopicSetup(string Name, (string Name, string Value)[] Settings, long? EraseMs, ILoggingAdapter Log)
 {
-    private const int DefaultReplicas = 3;
     private const string MaxBytesKey = "max.message.bytes";
     private const string EraseMsKey = "key.erase.ms";
     private const string DefaultMaxBytes = "1048588";
@@ -45,7 +44,7 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
         (string, string)[] ofNewTopic = [.. Settings, .. Advised, .. Erasure];
         MetadataResponse metadata = await cluster.MetadataAsync([Name]);
         if ((KafkaError)metadata.Topics[0].ErrorCode == KafkaError.UnknownTopicOrPartition)
-            await CreateAsync(cluster, replicas ?? (short)Math.Min(DefaultReplicas, metadata.Brokers.Count), ofNewTopic);
+            await CreateAsync(cluster, replicas ?? TopicChanges.Default, ofNewTopic);
 
         // The broker that answers may not know a new topic yet.
         (int partitions, Guid id) = await cluster.RetryAsync(Name, async () =>

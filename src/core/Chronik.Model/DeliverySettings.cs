@@ -22,5 +22,8 @@ internal sealed record DeliveryTarget(string Topic, int Partitions, TopicConfig?
 {
     public bool IsMissing { get; init; }
 
+    /// <summary>The partition that the source has chosen for the records; null if the source partition's number decides.</summary>
+    public int? ChosenPartition { get; init; }
+
     public static DeliveryTarget Refusing(string topic, string reason) => new(topic, 0, null, $"the topic {topic} {reason}");
 }

@@ -137,6 +137,8 @@ internal sealed class ChronikNode : IBrokerNode
 
     internal ScheduleIds Schedules => _parts.Schedules;
 
+    internal OrderedQueues OrderedQueues => _parts.OrderedQueues;
+
     public ClusterRestore Restore => _parts.Restore;
 
     internal NodeBackup Backup => _parts.Backup;

@@ -125,6 +125,7 @@ internal sealed class NodeParts : IDisposable
             FindInStore = (partition, timestampMs) =>
                 new TimestampLookup(partition, RemoteReader, partition.View.HighWatermark).FindAsync(timestampMs),
         };
+        OrderedQueues = new OrderedQueues(question => Shares.SendAsync(question, LeaderEpoch.BeforeFirst), Node.Time);
         Jumps = new HiddenJumps(Node, Locator, Partitions, rpc);
         Coordinators = new CoordinatorRouter(
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
@@ -196,6 +197,8 @@ internal sealed class NodeParts : IDisposable
     public TransactionRouter Transactions { get; }
 
     public ShareRouter Shares { get; }
+
+    public OrderedQueues OrderedQueues { get; }
 
     public HiddenJumps Jumps { get; }
 

@@ -53,6 +53,10 @@ internal sealed record StoredTopic
 
     public required int ReplicationFactor { get; init; }
 
+    /// <summary>False if the factor grows with the cluster. Written from level 9 on.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsFactorChosen { get; init; }
+
     public required SortedDictionary<string, string> Configs { get; init; }
 
     /// <inheritdoc cref="TopicConfig.ImportedEpoch"/>

@@ -28,7 +28,7 @@ public sealed class PodTests(ITestOutputHelper output)
         ClusterClient client = new([.. set.Pods.Take(3).Select(pod => pod.Kafka)]);
         Workload workload = new(client, DefaultReplicas, Partitions, keptTopics: 10, madeReplicas: DefaultReplicas);
         Backlog backlog = new(cluster.Brokers);
-        string kafka = $"-b {set.Pods[0].Kafka.Host}:{set.Pods[0].Kafka.Port}", http = $"--http {set.Pods[0].HttpAddress}";
+        string http = $"--http {set.Pods[0].HttpAddress}";
         try
         {
             await set.ScaleAsync(1);
@@ -37,11 +37,7 @@ public sealed class PodTests(ITestOutputHelper output)
             await workload.StartAsync();
 
             await MeasureAsync("1 to 3 pods, with a restart of the only replica", () => set.ScaleAsync(3));
-            await MeasureAsync("1 to 3 replicas", async () =>
-            {
-                await admin.RunAsync($"topic replicas --all 3 {kafka}");
-                await SettledAsync(client, pods: 3);
-            });
+            await MeasureAsync("1 to 3 replicas", () => SettledAsync(client, pods: 3));
             await MeasureAsync("3 to 5 pods", async () =>
             {
                 await set.ScaleAsync(5);

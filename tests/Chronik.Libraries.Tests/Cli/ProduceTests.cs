@@ -101,6 +101,24 @@ public sealed class ProduceTests(BrokerFixture chronik) : IClassFixture<BrokerFi
     }
 
     [Theory]
+    [InlineData("", false)]
+    [InlineData("-c cleanup.policy=compact,delete", false)]
+    [InlineData("-c retention.ms=31d", true)]
+    [InlineData("-c retention.ms=-1", true)]
+    [InlineData("-c cleanup.policy=compact", true)]
+    [InlineData("-c message.timestamp.type=LogAppendTime", true)]
+    public async Task A_record_is_refused_if_retention_would_delete_it_at_once(string settings, bool isKept)
+    {
+        string topic = await CreateAsync(settings);
+        long old = DateTimeOffset.UtcNow.AddDays(-30).ToUnixTimeMilliseconds();
+        Answer answer = await chronik.RunAsync(
+            $"produce {topic} --json", $$"""{"key":"a","value":1}{"key":"b","value":2,"timestamp":{{old}}}""");
+        Assert.Equal(isKept ? 0 : 1, answer.Code);
+        Assert.Equal(isKept ? "1\n2\n" : "1\n", await chronik.OutputAsync($"consume {topic}"));
+        if (!isKept) Assert.Matches($"record 2: .*retention.*`chronik topic config {topic} retention.ms=-1`.*written: 1", answer.Errors);
+    }
+
+    [Theory]
     [InlineData("{\"value\":1}\n# tea\n", "line 2 is not a record: a record is an object such as {\"key\":", "# tea", 1)]
     [InlineData("\n{\"value\":tea}\n", "line 2 is not a record: 't", "Near: {\"value\":tea}", 0)]
     [InlineData("{\n\"value\":1,\n\"key\":tea}\n", "line 3 is not a record: 't", "Near: \"key\":tea}", 0)]

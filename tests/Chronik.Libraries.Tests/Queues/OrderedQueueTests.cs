@@ -45,6 +45,23 @@ public sealed class OrderedQueueTests(BrokerFixture broker) : IClassFixture<Brok
     }
 
     [Fact]
+    public async Task A_topic_gets_more_partitions_only_when_its_ordered_groups_have_finished()
+    {
+        await _queue.CreateAsync("share.ordering=key");
+        await broker.OutputAsync($"topic create {Name}-later -c schedule.target={Name}");
+        await _queue.AddAsync("first");
+        await broker.OutputAsync($"consume {Name} --share-group {Name} -n 1");
+        await _queue.AddAsync("second");
+
+        await broker.RefusedAsync($"topic partitions {Name} 3", $"group {Name} .*1 unfinished job.*Stop the producers");
+        await broker.RefusedAsync($"topic partitions {Name}-later 3", $"group {Name} .*a second schedule");
+        await broker.OutputAsync($"topic partitions dlq.{Name} 3");
+
+        await broker.OutputAsync($"consume {Name} --share-group {Name} -n 1");
+        await broker.OutputAsync($"topic partitions {Name} 3");
+    }
+
+    [Fact]
     public async Task A_key_that_waits_for_its_retry_holds_up_no_other()
     {
         await _queue.CreateAsync("share.retry.backoff.ms=300000");

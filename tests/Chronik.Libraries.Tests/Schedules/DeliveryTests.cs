@@ -32,6 +32,39 @@ public sealed class DeliveryTests(BrokerFixture chronik) : IClassFixture<BrokerF
         await ArrivesAsync("lost", "a\nb\na\nb\n");
     }
 
+    [Theory]
+    [InlineData(1, 3)]
+    [InlineData(3, 2)]
+    [InlineData(4, 2)]
+    public async Task A_key_arrives_in_its_partition_and_in_order_with_any_number_of_partitions(int ofSchedule, int ofTarget)
+    {
+        string topic = $"keys-{ofSchedule}-{ofTarget}";
+        await chronik.OutputAsync($"topic create {topic} {topic}-direct -p {ofTarget}");
+        await chronik.OutputAsync($"topic create {topic}-later -p {ofSchedule} -c schedule.target={topic}");
+        string[] keys = ["", .. Enumerable.Range(0, 12).Select(n => new string('k', 20 * n) + n)];
+        string lines = string.Join('\n', Enumerable.Range(0, 39).Select(n => $"{keys[n % keys.Length]}:{n}"));
+        foreach (string way in (string[])["direct", "later"]) await chronik.OutputAsync($"produce {topic}-{way} -K :", lines);
+        await Eventually.TrueAsync(async () => (await chronik.OutputAsync($"consume {topic}")).Count('\n') == 39);
+
+        for (int i = 0; i < ofTarget; i++) Assert.Equal(await ReadAsync($"{topic}-direct", i), await ReadAsync(topic, i));
+
+        async Task<IEnumerable<string>> ReadAsync(string name, int partition) =>
+            (await chronik.OutputAsync($"consume {name} -p {partition} -K :")).Split('\n').OrderBy(line => line.Split(':')[0]);
+    }
+
+    [Theory]
+    [InlineData(2, "-k a")]
+    [InlineData(4, "-k a")]
+    [InlineData(3, "-H keyless=1")]
+    public async Task The_partition_of_a_producer_stays_unless_a_key_needs_another(int partitions, string options)
+    {
+        string topic = $"stays-{partitions}";
+        await chronik.OutputAsync($"topic create {topic} -p 2");
+        await chronik.OutputAsync($"topic create {topic}-later -p {partitions} -c schedule.target={topic}");
+        for (int i = 0; i < 2; i++) await chronik.OutputAsync($"produce {topic}-later -p {i} {options}", $"{i}");
+        for (int i = 0; i < 2; i++) await ArrivesAsync($"{topic} -p {i}", $"{i}\n");
+    }
+
     [Fact]
     public async Task What_could_not_be_delivered_is_refused_with_its_cause()
     {

@@ -7,23 +7,93 @@ public sealed class ReplicationFactorTests
     private const string Offsets = TopicNames.ConsumerOffsets;
 
     [Theory]
-    [InlineData(TopicNames.ConsumerOffsets)]
-    [InlineData(TopicNames.TransactionState)]
-    [InlineData(TopicNames.Schemas)]
-    public void An_internal_topic_gets_three_replicas_once_there_are_three_brokers(string name)
+    [InlineData(TopicNames.ConsumerOffsets, 1)]
+    [InlineData(TopicNames.TransactionState, 1)]
+    [InlineData(TopicNames.Schemas, 1)]
+    [InlineData("payments", -1)]
+    public void A_default_factor_grows_with_each_broker_up_to_three_and_a_chosen_one_stays(string name, int factor)
     {
         World world = new(1);
-        World.Granted(world.Create(name, 4, 1));
+        World.Granted(world.Create(name, 4, factor));
         World.Granted(world.Create("orders", 4, 1));
         world.Register(1);
         Balance(world);
-        Assert.Equal([1], Factors(world, name)); // Two replicas would stop with either broker.
+        Assert.Equal([2], Factors(world, name));
 
         for (int id = 2; id < 5; id++) world.Register(id);
         Balance(world, BalancerScope.Draining); // As with chronik.balancer.enabled = false.
 
         Assert.Equal([3], Factors(world, name));
         Assert.Equal([1], Factors(world, "orders"));
+    }
+
+    [Fact]
+    public void A_topic_of_an_earlier_release_grows_and_a_drain_takes_back_only_the_added_replicas()
+    {
+        World world = new(1);
+        world.Create("old", 4, 1);
+        ForgetChoice(world, "old");
+        for (int id = 1; id < 3; id++) world.Register(id);
+        world.Create("three", 4, 3);
+        Balance(world);
+        Assert.Equal([3], Factors(world, "old"));
+
+        Drain(world, 2);
+        Balance(world);
+
+        Assert.Equal([2], Factors(world, "old"));
+        Assert.Equal([3], Factors(world, "three"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_topic_of_an_earlier_release_stays_if_the_founders_or_a_setting_show_a_choice(bool wasCreatedByThree)
+    {
+        World world = new(3, wasCreatedByThree ? null : new([new(BrokerConfigs.DefaultReplicationFactor, "1")]));
+        if (wasCreatedByThree) world.Apply(BrokerConfigs.AtFounding(3));
+        world.Create("old", 4, 1);
+        ForgetChoice(world, "old");
+
+        Balance(world);
+
+        Assert.Equal([1], Factors(world, "old"));
+    }
+
+    [Fact]
+    public void Two_drains_and_a_cancel_leave_two_copies()
+    {
+        World world = new(3);
+        world.Create("t", 4);
+        world.Create(Offsets, 4);
+        foreach (int id in (int[])[2, 1])
+        {
+            World.Granted(Drain(world, id));
+            Balance(world);
+        }
+
+        Assert.Equal([1], Factors(world, "t").Union(Factors(world, Offsets)));
+        World.Granted(world.Do(new DrainBroker(new NodeId(1), false)).Results.Single());
+        Balance(world);
+
+        Assert.Equal([2], Factors(world, "t").Union(Factors(world, Offsets)));
+    }
+
+    [Fact]
+    public void After_a_take_over_new_topics_need_no_factor_and_only_chosen_ones_stay()
+    {
+        World world = new(3);
+        world.Apply(BrokerConfigs.AtFounding(3));
+        world.Create("chosen", 1, 1);
+        ForgetChoice(world, "chosen");
+        world.Apply(TakenOver.Records(world.Image, new NodeId(0), "heir"));
+        Assert.Equal(1, world.Create("new").ReplicationFactor);
+        for (int id = 1; id < 3; id++) world.Register(id);
+
+        Balance(world);
+
+        Assert.Equal([3], Factors(world, "new"));
+        Assert.Equal([1], Factors(world, "chosen"));
     }
 
     [Theory]
@@ -120,13 +190,13 @@ public sealed class ReplicationFactorTests
     }
 
     [Fact]
-    public void A_lowered_topic_is_backed_up_with_three_replicas_and_keeps_one_that_an_operator_adds()
+    public void A_lowered_topic_keeps_a_replica_that_an_operator_adds()
     {
         World world = new(3);
         world.Create("t", 1);
         Drain(world, 2);
         Balance(world);
-        Assert.Equal((2, 3), (world.Image.Topics["t"].ReplicationFactor, world.Image.Topics["t"].FullFactor));
+        Assert.Equal([2], Factors(world, "t"));
 
         world.Register(3);
         World.Granted(world.Do(new AlterReassignments([new("t", 0, World.Nodes(0, 1, 3))])).Results.Single());
@@ -205,14 +275,14 @@ public sealed class ReplicationFactorTests
     }
 
     [Fact]
-    public void New_topics_get_three_replicas_by_default_once_there_are_three_brokers()
+    public void New_topics_get_a_replica_on_each_broker_up_to_three()
     {
         World world = new(2);
-        Assert.Equal(1, world.Create("two").ReplicationFactor);
+        Assert.Equal(2, world.Create("two").ReplicationFactor);
         world.Register(2);
         Assert.Equal(3, world.Create("three").ReplicationFactor);
         Assert.Equal(KafkaError.None, world.Do(new DrainBroker(new NodeId(2), true) { AsStandby = true }).Results.Single().Error);
-        Assert.Equal(1, world.Create("standby").ReplicationFactor);
+        Assert.Equal(2, world.Create("standby").ReplicationFactor);
     }
 
     [Fact]
@@ -262,8 +332,11 @@ public sealed class ReplicationFactorTests
         world.Fence(1);
         world.Fence(2);
         World.Refused(Change(world, null, 1), KafkaError.InvalidReplicaAssignment, "b-0", "majority");
-        Assert.Equal(0, world.Image.Topics["a"].WantedFactor);
+        Assert.Equal(records + 2, world.Log.Count); // Only the two fenced brokers.
     }
+
+    /// <summary>Leaves the topic as releases up to 0.6 created it.</summary>
+    private static void ForgetChoice(World world, string topic) => world.Apply([new FactorWanted(world.Image.Topics[topic].Id, 0)]);
 
     private static ItemResult Drain(World world, int id) => world.Do(new DrainBroker(new NodeId(id), true)).Results.Single();
 
@@ -285,7 +358,7 @@ public sealed class ReplicationFactorTests
             IReadOnlyList<BalancerMove> moves = Balancer.Next(world.Image, input, scope, moves: 4, leaders: 32);
             if (moves.Count == 0) return;
             AlterReassignments alter = new([.. moves.Select(move => new Reassignment(move.Topic, move.Partition, move.To))]);
-            Assert.All(world.Do(alter).Results, World.Granted);
+            Assert.All(world.Do(alter with { IsFromBalancer = true }).Results, World.Granted);
         }
     }
 }

@@ -18,6 +18,8 @@ internal sealed class FakeTargets : IDeliveryTargets
 
     public DeliveryTarget ForLetters(string topic) => ForSchedule(topic);
 
+    public int PartitionsOf(string topic) => 1;
+
     public DeadLetterConfig? LettersOf(string groupId) => Letters;
 
     public bool MayCopy(DeadLetterConfig letters, string source) => true;

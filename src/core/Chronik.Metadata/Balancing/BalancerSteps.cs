@@ -45,8 +45,6 @@ internal sealed class BalancerSteps(BalancerModel model)
             BalancerPartition partition = model.Partitions[_nextOfFactors];
             if (partition.Replicas.Length >= partition.WantedFactor || !model.MayMove(partition)) continue;
             int factor = Math.Min(partition.WantedFactor, partition.Replicas.Length + PossibleTargets(partition).Count());
-            // With too few brokers, stop at an odd factor. One more replica tolerates no more failures: with 2, either one stops writes.
-            if (factor < partition.WantedFactor && factor % 2 == 0) factor--;
             if (factor <= partition.Replicas.Length) continue;
             while (partition.Replicas.Length < factor)
             {

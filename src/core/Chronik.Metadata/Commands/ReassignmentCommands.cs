@@ -87,9 +87,8 @@ internal static class ReassignmentCommands
         ItemResult result = Move(draft, topic, item, alter.AllowFactorChange);
         // The balancer must not add back a replica that this move removes on purpose.
         if (result.Error == KafkaError.None && item.Target?.Count < factor) ReplicationFactors.StopGrowth(draft, topic.Id);
-        // Nor may a drain remove a replica that an operator adds.
-        bool isRaisedByHand = result.Error == KafkaError.None && !alter.IsFromBalancer && item.Target?.Count > factor;
-        if (isRaisedByHand && topic.WantedFactor == ReplicationFactors.FollowsCluster) draft.Add(new FactorWanted(topic.Id, wanted));
+        if (result.Error == KafkaError.None && item.Target?.Count > factor)
+            ReplicationFactors.NoteAddedReplica(draft, topic.Id, item.Target.Count, alter.IsFromBalancer);
         return result;
     }
 

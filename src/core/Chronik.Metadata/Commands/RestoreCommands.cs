@@ -38,7 +38,8 @@ internal static class RestoreCommands
 
             // If the factor had to be lowered, record the old one: the balancer adds the replicas when there are enough brokers.
             int factor = wanted.Topic.ReplicationFactor;
-            bool needsOldFactor = topic.ReplicationFactor < factor && !ReplicationFactors.GrowsBeyond(draft.Image, topic.Name, factor);
+            bool needsOldFactor =
+                topic.ReplicationFactor < factor && !ReplicationFactors.GrowsBeyond(topic.Name, factor, !topic.HasDefaultFactor);
             if (needsOldFactor) draft.Add(new FactorWanted(wanted.Id, factor));
         }
 

@@ -98,13 +98,7 @@ internal static class TopicCommands
         draft.Add(new TopicCreated(topic.Name, id, partitions, configs.ToImmutable()));
         AddIsr(draft, id, firstPartition: 0);
         TopicImage created = draft.Image.TopicsById[id];
-
-        // The balancer must not add replicas to a topic for which the client has chosen fewer than were possible.
-        int possibleFactor = Math.Min(ReplicationFactors.Safe, ReplicationFactors.UsableBrokers(draft.Image));
-        bool hasOwnFactor = !topic.HasDefaultFactor && (topic.ReplicationFactor > 0 || topic.Assignments.Count > 0);
-        if (kind == TopicChangeKind.Create && hasOwnFactor && created.ReplicationFactor < possibleFactor)
-            ReplicationFactors.StopGrowth(draft, id);
-        if (kind == TopicChangeKind.Create && !hasOwnFactor) ReplicationFactors.NoteDefault(draft, created);
+        ReplicationFactors.NoteChoice(draft, kind, topic, created);
         return new TopicResult(KafkaError.None, null, topic.Name, id)
         {
             PartitionCount = created.Partitions.Length,

@@ -36,7 +36,7 @@ internal static class BrokerConfigTable
             "After this time a client has to log in again, in milliseconds; 0: never."),
         ReadOnlyKey(
             DefaultReplicationFactor, ConfigType.Int, "1", Range(1),
-            "Replicas of a topic that is created without a number; 3 by default in a cluster of 3 or more nodes."),
+            "Replicas of a topic that is created without a number. By default, it has one on each broker, up to 3."),
         ReadOnlyKey(
             "delegation.token.expiry.time.ms", ConfigType.Long, "86400000", Range(1),
             "How long a delegation token holds unless it is renewed, in milliseconds."),

@@ -123,12 +123,11 @@ internal static class BrokerConfigs
 
     private static string Default(MetadataImage image, string key)
     {
-        if (key == DefaultReplicationFactor && HasGrown(image)) return $"{ReplicationFactors.Safe}";
-        return Recorded(image, ConfigResource.ClusterDefaults, key) ?? ByName[key].Default;
+        if (Recorded(image, ConfigResource.ClusterDefaults, key) is { } recorded) return recorded;
+        return key == DefaultReplicationFactor
+            ? $"{Math.Clamp(ReplicationFactors.UsableBrokers(image), 1, ReplicationFactors.Safe)}"
+            : ByName[key].Default;
     }
-
-    /// <summary>True if the cluster now has enough brokers for a default of 3 replicas.</summary>
-    private static bool HasGrown(MetadataImage image) => ReplicationFactors.UsableBrokers(image) >= ReplicationFactors.Safe;
 
     private static string? Recorded(MetadataImage image, ConfigResource resource, string key) =>
         image.BrokerConfigs.TryGetValue(resource.Name, out ImmutableSortedDictionary<string, string>? configs)

@@ -32,6 +32,10 @@ internal static class GroupConfigs
 
     public static ConfigKey? Find(string name) => ByName.GetValueOrDefault(name);
 
+    /// <summary>The ids of the groups with share.ordering=key, sorted.</summary>
+    public static IEnumerable<string> OrderedGroups(MetadataImage image) => image.GroupConfigs
+        .Where(group => group.Value.GetValueOrDefault(ShareOrdering) == ByKey).Select(group => group.Key).Order(StringComparer.Ordinal);
+
     /// <summary>A group's effective configs. The group need not exist.</summary>
     public static GroupConfig Parse(MetadataImage image, string group, NodeId node, BrokerSettings settings)
     {

@@ -22,12 +22,15 @@ internal static class TakenOver
         foreach (TopicImage topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
             // The topic now gets 1 replica. Record its old factor, so that the balancer adds replicas when brokers join.
-            bool needsOldFactor = topic.FullFactor > 1 && !ReplicationFactors.GrowsBeyond(image, topic.Name, topic.FullFactor);
+            bool needsOldFactor = !ReplicationFactors.GrowsBeyond(topic.Name, topic.FullFactor, ReplicationFactors.IsChosen(image, topic));
             if (needsOldFactor) records.Add(new FactorWanted(topic.Id, topic.FullFactor));
             for (int i = 0; i < topic.Partitions.Length; i++)
                 records.Add(new ReassignmentChanged(topic.Id, i, [self], [directory], Adding: [], Removing: []));
         }
 
+        // The new cluster begins with one broker, so new topics cannot have the old default of 3 replicas. They grow instead.
+        if (!BrokerConfigs.BeganSmall(image))
+            records.Add(new ConfigChanged(ConfigResource.ClusterDefaults, BrokerConfigs.DefaultReplicationFactor, null));
         if (image.Brokers.GetValueOrDefault(self) is { IsDraining: true })
             records.Add(new BrokerDrainingChanged(self, IsDraining: false, IsLeaving: false));
         if (image.Brokers.GetValueOrDefault(self) is { IsDemoted: true }) records.Add(new BrokerDemotionChanged(self, IsDemoted: false));

@@ -33,7 +33,6 @@ internal sealed record TopicImage
     /// </summary>
     internal int WantedFactor { get; init; }
 
-    /// <summary>The replication factor that the topic has once there are enough brokers.</summary>
-    internal int FullFactor =>
-        Math.Max(ReplicationFactor, WantedFactor == ReplicationFactors.FollowsCluster ? ReplicationFactors.Safe : WantedFactor);
+    /// <summary>The replication factor that a recovery returns the topic to. It may grow further with the cluster.</summary>
+    internal int FullFactor => Math.Max(ReplicationFactor, WantedFactor);
 }

@@ -19,6 +19,15 @@ internal sealed class RecordRewriter(int capacity = 256)
     /// <summary>An encoded record begins with its key's length. For a null key that is -1, or 1 in zigzag encoding.</summary>
     public static bool HasKey(ReadOnlySpan<byte> encoded) => encoded[0] != 1;
 
+    /// <summary>The key of an encoded record that has one.</summary>
+    public static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> encoded)
+    {
+        int start = encoded.IndexOfAnyInRange((byte)0, (byte)0x7f) + 1; // Only a varint's last byte lacks the highest bit.
+        uint zigzag = 0;
+        for (int i = 0; i < start; i++) zigzag |= (encoded[i] & 0x7fu) << (7 * i);
+        return encoded.Slice(start, (int)(zigzag >> 1));
+    }
+
     /// <summary>Begins a record with the same key and value, and without headers.</summary>
     public void BeginRecord(in RecordView record)
     {

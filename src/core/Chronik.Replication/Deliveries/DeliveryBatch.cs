@@ -38,6 +38,8 @@ internal sealed class DeliveryBatch(TopicPartition target, TopicConfig config, i
 
     public int Count => _builder.Count;
 
+    public int Partition => target.Partition;
+
     /// <summary>Why a record does not fit even alone.</summary>
     public DeliverySizeLimit Limit => new(target.Topic, config.MaxMessageBytes, deliveryBytes);
 

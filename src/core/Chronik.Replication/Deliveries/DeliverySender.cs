@@ -26,13 +26,13 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
+    private readonly Dictionary<TopicPartition, ProducerPosition> _producers = [];
     private Delivery? _open = inherited; // The open delivery: step 1 has begun it, and step 3 has not ended it yet.
     private Stage _stage = InitialStage(group, inherited);
     private LogIndex _openedAt;
     private long _failedAt;
     private KafkaError _error; // Of the last attempt.
     private bool _isFresh; // This leader has just made the open delivery, and has not changed it.
-    private ProducerPosition? _producer;
 
     private enum Stage
     {
@@ -45,7 +45,7 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
     }
 
     /// <summary>The producer id and the sequence for the next batch to a target.</summary>
-    private readonly record struct ProducerPosition(TopicPartition Target, long Id, int Sequence);
+    private readonly record struct ProducerPosition(long Id, int Sequence);
 
     /// <summary>Why the records wait; null if nothing blocks them. The start of a problem is logged.</summary>
     public string? Problem
@@ -124,7 +124,7 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         {
             RecordBatchView batch = new(delivery.Batch);
             _isFresh = true;
-            _producer = new ProducerPosition(delivery.Target, batch.ProducerId, ProducerStates.SequenceAfter(batch.LastSequence, 1));
+            _producers[delivery.Target] = new ProducerPosition(batch.ProducerId, ProducerStates.SequenceAfter(batch.LastSequence, 1));
         }
 
         if (!isDue) return due;
@@ -136,7 +136,7 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
     private DeliveryBatch NewBatch(DeliveryTarget topic)
     {
         TopicPartition target = PartitionIn(topic);
-        ProducerPosition producer = _producer is { } known && known.Target == target ? known : new(target, NewProducerId(), Sequence: 0);
+        ProducerPosition producer = _producers.TryGetValue(target, out ProducerPosition known) ? known : new(NewProducerId(), Sequence: 0);
         return new DeliveryBatch(target, topic.Config!, group.Node.Limits.DeliveryBytes, group.Node.NowMs, producer.Id, producer.Sequence);
     }
 
@@ -184,7 +184,7 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
     {
         if (delivery is not null && !group.Node.Storage.HasRoomToDeliver) return Fail(NoRoom);
         _isFresh = false;
-        _producer = null;
+        _producers.Clear();
         if (delivery is null) source.DeliveryEnded();
         Propose(new DeliveryChange(name, delivery));
         return RetryDelay;
@@ -206,7 +206,8 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         return isGone || topic != _open!.Target.Topic ? PartitionIn(found) : null;
     }
 
-    private TopicPartition PartitionIn(DeliveryTarget topic) => new(topic.Topic, group.Name.Partition % topic.Partitions);
+    private TopicPartition PartitionIn(DeliveryTarget topic) =>
+        new(topic.Topic, topic.ChosenPartition ?? (group.Name.Partition % topic.Partitions));
 
     private TimeSpan Fail(string problem)
     {

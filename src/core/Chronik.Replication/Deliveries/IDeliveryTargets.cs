@@ -9,6 +9,9 @@ internal interface IDeliveryTargets
 
     DeliveryTarget ForLetters(string topic);
 
+    /// <summary>0 for an unknown topic.</summary>
+    int PartitionsOf(string topic);
+
     /// <summary>Null for a share group without dead letters.</summary>
     DeadLetterConfig? LettersOf(string groupId);
 
@@ -22,6 +25,8 @@ internal sealed class NoDeliveryTargets : IDeliveryTargets
     public DeliveryTarget ForSchedule(string topic) => DeliveryTarget.Refusing(topic, "does not exist");
 
     public DeliveryTarget ForLetters(string topic) => ForSchedule(topic);
+
+    public int PartitionsOf(string topic) => 0;
 
     public DeadLetterConfig? LettersOf(string groupId) => null;
 

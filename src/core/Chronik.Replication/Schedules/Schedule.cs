@@ -88,9 +88,8 @@ internal sealed class Schedule(GroupContext group, StateMachine machine) : IDeli
         // The planted fault also takes the records that are due within 100 ms.
         long dueByMs = group.Has(ReplicaFault.DeliverEarly) ? nowMs + 100 : nowMs;
         List<WaitingRecord> due = _reader.Waiting.Next(DeliveryBatch.RecordsMax, dueByMs);
-        DeliveryBatch batch = newBatch(target);
-        string? obstacle = Fill(batch, due, nowMs, needsKeys: target.Config.IsCompacted);
-        if (batch.Count == 0) return (null, obstacle);
+        string? obstacle = Fill(target, newBatch, due, nowMs, out DeliveryBatch? batch);
+        if (batch is not { Count: > 0 }) return (null, obstacle);
         group.Node.Meters.DeliveredLate(TimeSpan.FromMilliseconds(nowMs - due[0].DueMs));
         Delivery delivery = batch.Build();
         ScheduleCursor cursor = _reader.TakeForDelivery(due[..batch.Count], delivery);
@@ -107,16 +106,22 @@ internal sealed class Schedule(GroupContext group, StateMachine machine) : IDeli
 
     private string LacksKey(long offset) => $"the record at offset {offset} has no key, and {Topic} is compacted";
 
-    /// <summary>Adds the first records, without a gap. Returns why the next one cannot be delivered, or null.</summary>
-    private string? Fill(DeliveryBatch batch, List<WaitingRecord> due, long nowMs, bool needsKeys)
+    /// <summary>
+    /// Collects the first records that go to one partition, without a gap. Returns why the next one cannot be delivered, or null.
+    /// </summary>
+    private string? Fill(
+        DeliveryTarget target, Func<DeliveryTarget, DeliveryBatch> newBatch, List<WaitingRecord> due, long nowMs, out DeliveryBatch? batch)
     {
+        // If the schedule's count is a multiple of the target's, a partition's number leads to its keys' partition with any hash function.
+        bool needsKeyHash = group.Node.Targets.PartitionsOf(group.Name.Topic) % target.Partitions != 0;
+        batch = null;
         ReadyRecords ready = _reader.Ready;
         RecordRewriter picked = new();
         RecordPicker? picker = null;
         foreach (WaitingRecord record in due)
         {
             // Fill the cache up to this record. A record that is still not cached is read from the log.
-            if (!ready.TryReach(record, nowMs) && batch.Count > 0) break;
+            if (!ready.TryReach(record, nowMs) && batch is not null) break;
             if (!ready.TryFind(record.Offset, out ReadOnlySpan<byte> rewritten, out CompressionType codec))
             {
                 picker ??= new RecordPicker(
@@ -127,7 +132,13 @@ internal sealed class Schedule(GroupContext group, StateMachine machine) : IDeli
                 codec = picker.Compression;
             }
 
-            if (needsKeys && !RecordRewriter.HasKey(rewritten)) return LacksKey(record.Offset);
+            bool hasKey = RecordRewriter.HasKey(rewritten);
+            if (!hasKey && target.Config!.IsCompacted) return LacksKey(record.Offset);
+            int partition = hasKey && needsKeyHash
+                ? Partitioner.PartitionOf(RecordRewriter.KeyOf(rewritten), target.Partitions)
+                : group.Name.Partition % target.Partitions;
+            batch ??= newBatch(target with { ChosenPartition = partition });
+            if (batch.Partition != partition) break;
 
             // A delivery may add a header that marks the record's due time and id as used. That header does not count towards the limit,
             // or records that version 0.3 has accepted might not fit.

@@ -22,11 +22,21 @@ internal sealed class CreatePartitionsHandler(GatewayServices services)
         (IReadOnlyList<CreatePartitionsRequest.CreatePartitionsTopic> topics,
             IReadOnlyList<CreatePartitionsRequest.CreatePartitionsTopic> throttled) = request.Connection.Quota.CountChanges(
                 request, body.Topics, topic => body.ValidateOnly ? 0 : NewPartitions(topic), FirstVersionWithQuota);
-        CreatePartitions command = new([.. topics.Select(Read)], body.ValidateOnly);
+
+        // One topic after the other, so that a long request does not flood the partitions' leaders.
+        List<string?> obstacles = [];
+        foreach (CreatePartitionsRequest.CreatePartitionsTopic topic in topics)
+            obstacles.Add(await WhyNotGrowAsync(topic).ConfigureAwait(false));
+        CreatePartitions command = new([.. topics.Where((_, i) => obstacles[i] is null).Select(Read)], body.ValidateOnly);
         IReadOnlyList<ItemResult> results =
             await Services.Node.SubmitAsync(command, Services.Limits.AdminTimeoutFor(body.TimeoutMs)).ConfigureAwait(false);
         CreatePartitionsResponse response = new();
-        for (int i = 0; i < results.Count; i++) response.Results.Add(Describe(topics[i], results[i].Error, results[i].Message));
+        for (int i = 0, decided = 0; i < topics.Count; i++)
+        {
+            ItemResult result = obstacles[i] is { } obstacle ? new ItemResult(KafkaError.PolicyViolation, obstacle) : results[decided++];
+            response.Results.Add(Describe(topics[i], result.Error, result.Message));
+        }
+
         foreach (CreatePartitionsRequest.CreatePartitionsTopic topic in throttled)
             response.Results.Add(Describe(topic, KafkaError.ThrottlingQuotaExceeded, null));
         return response;
@@ -34,6 +44,15 @@ internal sealed class CreatePartitionsHandler(GatewayServices services)
 
     protected override CreatePartitionsResponse Failure(CreatePartitionsRequest body, Request request, KafkaError error) =>
         new() { Results = [.. body.Topics.Select(topic => Describe(topic, error, null))] };
+
+    private Task<string?> WhyNotGrowAsync(CreatePartitionsRequest.CreatePartitionsTopic topic)
+    {
+        MetadataImage image = Services.Node.Metadata;
+        TopicImage? known = image.Topics.GetValueOrDefault(topic.Name);
+        return topic.Count > known?.Partitions.Length && Services.OrderedQueues is { } queues
+            ? queues.WhyNotGrowAsync(image, known)
+            : Task.FromResult<string?>(null);
+    }
 
     private int NewPartitions(CreatePartitionsRequest.CreatePartitionsTopic topic) =>
         Services.Node.Metadata.Topics.TryGetValue(topic.Name, out TopicImage? known) ? topic.Count - known.Partitions.Length : 0;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Chronik.Broker;
+using Chronik.Broker.Coordinators;
 using Chronik.Broker.Fitness;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
@@ -86,6 +87,8 @@ internal sealed class GatewayServices
     internal Lazy<NodeSchemas>? Schemas => (Node as ChronikNode)?.Schemas;
 
     internal ScheduleIds? Schedules => (Node as ChronikNode)?.Schedules;
+
+    internal OrderedQueues? OrderedQueues => (Node as ChronikNode)?.OrderedQueues;
 
     /// <summary>Shows the node a connection that is blocked, such as by a read that hangs.</summary>
     internal RunningSteps Steps { get; }

@@ -12,7 +12,7 @@ internal static class ScheduleTargets
     public static async Task<string?> FindAsync(KafkaCluster cluster, string topic) =>
         (await DeliveryLinks.ReadAsync(cluster, [new(ConfigResourceKind.Topic, topic)], created: [])).Targets.Values.FirstOrDefault();
 
-    /// <summary>A new schedule gets as many partitions as its target, so that keys keep their partition.</summary>
+    /// <summary>A new schedule gets as many partitions as its target, so that each delivery can take many records.</summary>
     /// <returns>That number, or a note that the target is missing. Neither for other topics, and for a hidden target.</returns>
     public static async Task<(int? Partitions, string? Note)> ForNewTopicAsync(
         KafkaCluster cluster, IEnumerable<(string Name, string Value)> settings)

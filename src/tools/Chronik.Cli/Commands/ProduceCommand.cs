@@ -70,13 +70,14 @@ internal static class ProduceCommand
             string howToEnd = OperatingSystem.IsWindows() ? "Ctrl-Z and Enter end" : "Ctrl-D ends";
             if (session.Get(file) is null && session.Terminal.IsInputTyped)
                 await session.Terminal.Errors.WriteLineAsync($"Each line is a record. {howToEnd} the input.");
+            RetentionCheck retention = new(session.Cluster, session.Get(topic));
             using Progress progress = new(session.Terminal, isWanted: true);
             try
             {
                 await ReaderOf(session, keySeparator, valueEncoder).ReadAsync(input, producer, async record =>
                 {
                     NewRecord completed = record with { Key = record.Key ?? fixedKey, Headers = [.. record.Headers, .. fixedHeaders] };
-                    await producer.AddAsync(await EncodeAsync(addDeliveryTime(completed)), fixedPartition);
+                    await producer.AddAsync(await PrepareAsync(addDeliveryTime(completed)), fixedPartition);
                     progress.Add(1);
                 }, session.Stop);
             }
@@ -88,10 +89,11 @@ internal static class ProduceCommand
                 throw new CommandException($"{reason} Records written: {producer.Written}{uncertain}.", CommandException.ExitCodeOf(e));
             }
 
-            async ValueTask<NewRecord> EncodeAsync(NewRecord record)
+            async ValueTask<NewRecord> PrepareAsync(NewRecord record)
             {
                 try
                 {
+                    await retention.RequireUnexpiredAsync(record);
                     return SchemaEncoder.Encode(record, keyEncoder, valueEncoder);
                 }
                 catch (ClientException e)

@@ -64,7 +64,7 @@ internal sealed class LocalCluster(string folder)
             "--node-id", $"{node.Id}", "--data", node.DataFolder, "--kafka", node.Kafka, "--http", node.Http,
             "--akka", Address(_akkaPort, node.Id),
             .. Enumerable.Range(1, initialSize).SelectMany(seed => (string[])["--seed", Address(_akkaPort, seed)]),
-            "--bootstrap-expect", $"{initialSize}", "--set", $"chronik.broker.default.replication.factor={Math.Min(initialSize, 3)}",
+            "--bootstrap-expect", $"{initialSize}",
             .. BrokerCommand.WithRegistryAt(Address(_registryPort, node.Id), ReadOptions()),
         ];
     }

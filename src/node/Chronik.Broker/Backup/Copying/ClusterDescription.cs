@@ -107,6 +107,7 @@ internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoc
                     Id = topic.Id.Value,
                     Partitions = topic.Partitions.Length,
                     ReplicationFactor = topic.FullFactor,
+                    IsFactorChosen = image.Level >= FeatureLevel.Newest && ReplicationFactors.IsChosen(image, topic),
                     Configs = new SortedDictionary<string, string>(topic.Configs, StringComparer.Ordinal),
                     IsCopyDeleted = settings is not null && RemoteConfigs.IsCopyDeleted(image, topic, node.Self, node.Settings),
                 }),

@@ -107,6 +107,7 @@ internal sealed class ClusterRestore
         Name = topic.Name,
         PartitionCount = topic.Partitions,
         ReplicationFactor = topic.ReplicationFactor,
+        HasDefaultFactor = !topic.IsFactorChosen && topic.ReplicationFactor < ReplicationFactors.Safe,
         Configs =
         [
             .. topic.Configs.Where(config => config.Key != ScheduleConfigs.ResumeAt) // That config was set for an earlier recovery.

@@ -14,6 +14,8 @@ internal sealed class NodeDeliveryTargets(NodeContext node) : IDeliveryTargets
 
     public DeliveryTarget ForLetters(string topic) => Current.ForDeadLetters(topic);
 
+    public int PartitionsOf(string topic) => node.Metadata.Image.Topics.GetValueOrDefault(topic)?.Partitions.Length ?? 0;
+
     /// <remarks>
     /// Uses the image that was read last, because a starting node publishes it only after its replicas are configured. With the empty
     /// published image, they would discard dead records.

@@ -50,7 +50,8 @@ internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<str
 
         // A majority of two replicas is both, so they would not survive the loss of one, as they do in Kafka.
         int replicas = topic.Original!.Replicas == 2 ? 3 : topic.Original.Replicas;
-        return new NewCopy(topic, options.Replicas ?? (replicas <= brokers ? (short)replicas : TopicChanges.Default), settings, notes);
+        bool followsSource = replicas > 1 && replicas <= brokers; // 1 is Kafka's default, and a copy with that factor would never grow.
+        return new NewCopy(topic, options.Replicas ?? (followsSource ? (short)replicas : TopicChanges.Default), settings, notes);
     }
 
     /// <summary>Returns <see cref="Notes"/>, and one about another number of replicas. It is no error if the copy exists by now.</summary>
