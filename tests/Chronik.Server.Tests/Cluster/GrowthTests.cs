@@ -21,6 +21,7 @@ public sealed class GrowthTests
         ChronikHost first = cluster[1];
         using HttpClient http = new() { BaseAddress = first.HttpAddress };
         await TestCluster.CreateTopicAsync(first.Node!, "orders", partitions: 2, replicas: 1);
+        await TestCluster.CreateTopicAsync(first.Node!, "payments", partitions: 2, replicas: -1);
         await Eventually.TrueAsync(async () => (await first.Node!.FindGroupCoordinatorAsync("billing")).Coordinator.IsSome);
         Assert.DoesNotContain("at risk", (await RunAsync(first, "cluster", "status")).Output, StringComparison.Ordinal);
         (int code, string output, _) = await RunAsync(first, "cluster", "can-stop", "1");
@@ -28,7 +29,8 @@ public sealed class GrowthTests
         Assert.Contains("orders (2 partitions): it has 1 replica", output, StringComparison.Ordinal);
 
         foreach (int id in (int[])[2, 3]) await cluster.BeginAsync(id, expect: 1);
-        await Eventually.TrueAsync(() => first.Node!.Metadata.Topics[TopicNames.ConsumerOffsets].Partitions
+        await Eventually.TrueAsync(() => ((string[])[TopicNames.ConsumerOffsets, "payments"])
+            .SelectMany(topic => first.Node!.Metadata.Topics[topic].Partitions)
             .All(partition => partition is { IsMoving: false, Replicas.Length: 3 }));
         Assert.EndsWith(
             $"at risk: the loss of one node would stop 1 topic(s)\n  orders: it has 1 replica. Cure: {Cure}\n",

@@ -24,15 +24,14 @@ internal sealed class Growth(Simulation sim, SimRandom random)
         Control();
     }
 
-    /// <summary>Internal topics must grow by themselves, and the others by one command.</summary>
+    /// <summary>The first topics have no chosen factor, so they must grow without a command.</summary>
     public void Finish()
     {
         while (_added < sim.Nodes.Count) AddNode();
-        Await("the internal topics do not grow", image => image.Topics.Values.Where(IsInternal).All(IsSafe), _ => null);
         Await(
             "the topics do not get their replicas",
             image => image.Topics.Values.Where(topic => HasReplicas(topic.Name)).All(IsSafe) && HasAllMembers(image),
-            _ => new ChangeReplicationFactor(Topic: null, ReplicationFactors.Safe));
+            _ => null);
         _isFinished = true;
     }
 
@@ -45,8 +44,6 @@ internal sealed class Growth(Simulation sim, SimRandom random)
         sim.Recovery.CompareReplicas();
         sim.Used.Add(Feature.Growth);
     }
-
-    private static bool IsInternal(TopicImage topic) => TopicNames.IsInternal(topic.Name) || topic.Name == TopicNames.Schemas;
 
     private static bool IsSafe(TopicImage topic) =>
         topic.Partitions.All(partition => partition is { IsMoving: false, Replicas.Length: ReplicationFactors.Safe });

@@ -85,7 +85,7 @@ internal sealed class FirstTopics
         foreach (string wish in wishes)
             if (Create(name, [.. settings, wish]).Records.Count > 0) settings.Add(wish);
         Decision decision = Create(name, settings);
-        if (decision.Records is not [TopicCreated created]) throw new SimulationFailure($"{name}: {decision.Results[0].Message}");
+        if (decision.Records is not [TopicCreated created, ..]) throw new SimulationFailure($"{name}: {decision.Results[0].Message}");
         Apply([created]);
         StoredTopic? stored = FindStored(name);
         if (stored is not null) (created, partitions) = (created with { Id = new TopicId(stored.Id) }, stored.Partitions);

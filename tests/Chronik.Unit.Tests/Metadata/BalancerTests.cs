@@ -371,7 +371,8 @@ public sealed class BalancerTests
                 partitions[move.Partition] = new PartitionImage(move.To);
             }
 
-            image = image.Apply(new TopicDeleted(topic.Id)).Apply(new TopicCreated(topic.Name, topic.Id, [.. partitions], topic.Configs));
+            image = image.Apply(new TopicDeleted(topic.Id)).Apply(new TopicCreated(topic.Name, topic.Id, [.. partitions], topic.Configs))
+                .Apply(new FactorWanted(topic.Id, topic.WantedFactor));
         }
 
         return image;

@@ -15,7 +15,7 @@ public sealed class LostBrokersTests
         world.Apply(world.Image.ToRecords());
         TakeOver(world);
         world.Register(1, rack: "a");
-        Assert.Empty(Moves(world));
+        Assert.Equal(Nodes(0, 1), Assert.Single(Moves(world)).To);
         world.Register(2, rack: "a");
         world.Register(3, rack: "b");
         Assert.Equal(Nodes(0, 1, 3), Assert.Single(Moves(world)).To);
@@ -32,6 +32,20 @@ public sealed class LostBrokersTests
         Granted(world.Do(new AlterReassignments([new("t", 0, Nodes(0))], AllowFactorChange: true)).Results.Single());
         Granted(world.Do(new CompleteReassignment(id, 0, new LeaderEpoch(1_001), Nodes(0))).Results.Single());
         Assert.Empty(Moves(world));
+    }
+
+    [Theory]
+    [InlineData(1, true, 3)]
+    [InlineData(2, true, 3)]
+    [InlineData(1, false, 1)]
+    [InlineData(2, false, 2)]
+    public void A_restored_topic_grows_with_the_cluster_unless_its_factor_was_chosen(int factor, bool isDefault, int expected)
+    {
+        World world = new(1);
+        NewTopic topic = new() { Name = "t", PartitionCount = 1, ReplicationFactor = factor, HasDefaultFactor = isDefault };
+        world.Do(new RestoreTopics([new(new TopicId(Guid.NewGuid()), topic)], 1_000, 0));
+        for (int id = 1; id < 3; id++) world.Register(id);
+        Assert.Equal(expected, Moves(world).SingleOrDefault()?.To.Length ?? 1);
     }
 
     [Fact]

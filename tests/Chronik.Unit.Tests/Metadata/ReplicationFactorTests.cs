@@ -68,7 +68,7 @@ public sealed class ReplicationFactorTests
         world.Create(Offsets, 4);
         foreach (int id in (int[])[2, 1])
         {
-            World.Granted(Drain(world, id));
+            Assert.Equal(KafkaError.None, Drain(world, id).Error);
             Balance(world);
         }
 

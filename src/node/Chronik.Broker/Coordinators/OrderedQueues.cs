@@ -35,7 +35,7 @@ internal sealed class OrderedQueues(Func<ShareOrder, Task<IReadOnlyList<ShareAns
     {
         foreach ((int partition, ShareAnswer answer) in answers.Index())
         {
-            if (answer.Error != KafkaError.None) return $"its lag is unknown, because partition {partition} has no leader. Try again later.";
+            if (answer.Error != KafkaError.None) return $"its lag is unknown while partition {partition} has no leader. Try again later.";
             if (answer.Start < 0) return $"it has not begun to read partition {partition}. {Cure}";
         }
 
