@@ -93,7 +93,7 @@ def measure(options, rows, work, brokers, table):
     first.start()
     foreground = ("produce", "--topic", "others", "--rate", RATE, "--replicas", NODES, "--seconds", options.seconds)
     first.load("produce", "--topic", "others", "--replicas", NODES, "--seconds", options.warm)
-    for topic, more in (("plain", ()), ("stored", ("--config", "remote.storage.enable=true"))):
+    for topic, more in (("plain", ("--config", "remote.storage.enable=false")), ("stored", ("--config", "remote.storage.enable=true"))):
         progress(f"writing {gigabytes:g} GB to {topic}")
         first.load("produce", "--topic", topic, "--replicas", NODES, "--partitions", PARTITIONS, "--seconds", 3600, "--requests",
                    int(gigabytes * 1e9 / (PARTITIONS * 16 * 1033)), *more)

@@ -76,6 +76,7 @@ def measure_backup(options: Namespace, folder: str, store: DistantStore, brokers
     label = f"{options.distant_gb:g} GB in {topics * TOPIC_PARTITIONS} partitions"
     progress(f"distant: writing {label}")
     old = start(options, os.path.join(folder, "old"), f"{store.url}/backups/cluster", brokers)
+    run(options, old, "cluster", "config", "log.remote.storage.enable=false")  # The first copy is measured by itself.
     for topic in range(topics):
         fill(old, f"t{topic}", TOPIC_PARTITIONS, options.distant_gb * 1e9 / topics / TOPIC_PARTITIONS)
     written = log_bytes(old)

@@ -4,7 +4,6 @@ services:
     volumes: ["chronik-backup:/backup"]
     environment:
       CHRONIK_BACKUP_STORE: "${CHRONIK_BACKUP_STORE:-/backup}"
-      CHRONIK_BACKUP_ALL_TOPICS: "true"
       # Variables without a value come from your shell, if it has them.
       AWS_ACCESS_KEY_ID:
       AWS_SECRET_ACCESS_KEY:

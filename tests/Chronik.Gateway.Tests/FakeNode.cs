@@ -59,6 +59,8 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
 
     public IReadOnlyList<SnapshotTransferStatus> SnapshotTransfers => [];
 
+    public Task<KafkaOffset> CopyBeforeDeletionAsync(Partition partition, KafkaOffset before, TimeSpan most) => Task.FromResult(before);
+
     public StorageStatus Storage => new("/fake", 1000, 400, null);
 
     public FitnessReport Fitness { get; set; } = FitnessReport.Fit;

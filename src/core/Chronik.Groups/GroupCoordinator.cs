@@ -45,6 +45,7 @@ internal sealed class GroupCoordinator : Coordinator
     private readonly TransactionalCommits _transactions;
     private readonly OffsetFetches _fetches;
     private readonly GroupDescriptions _descriptions;
+    private readonly KeptOffsets _kept;
     private readonly GroupDeletions _deletions;
     private readonly GroupLog _log;
 
@@ -67,7 +68,8 @@ internal sealed class GroupCoordinator : Coordinator
         _transactions = new TransactionalCommits(_table, _commits);
         _fetches = new OffsetFetches(_table);
         _descriptions = new GroupDescriptions(_table);
-        _deletions = new GroupDeletions(_table);
+        _kept = new KeptOffsets(_table);
+        _deletions = new GroupDeletions(_table, _kept);
         _log = new GroupLog(_table, _rebalances, _transactions);
     }
 
@@ -154,6 +156,9 @@ internal sealed class GroupCoordinator : Coordinator
     /// </summary>
     /// <param name="exists">Whether there is a topic with a name and an id; the id may be unknown.</param>
     public void DeleteOffsetsWithoutTopic(Func<string, TopicId, bool> exists) => Step(() => _deletions.DeleteOffsetsWithoutTopic(exists));
+
+    /// <summary>Gives topics that were restored under their own names the offsets that they had at their deletion.</summary>
+    public void GiveOffsetsBack(IReadOnlyList<UndoneTopic> topics) => Step(() => _kept.GiveBack(topics));
 
     public override long EstimateLiveBytes() => _log.EstimateLiveBytes();
 

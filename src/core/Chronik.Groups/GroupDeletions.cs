@@ -6,7 +6,7 @@ namespace Chronik.Groups;
 
 /// <summary>Deletes groups and offsets: for administrators, with their topic, or when they expire.</summary>
 /// <remarks>An offset is in flight while its write is not committed, and pending while its transaction is open.</remarks>
-internal sealed class GroupDeletions(GroupTable table)
+internal sealed class GroupDeletions(GroupTable table, KeptOffsets kept)
 {
     public void DeleteGroups(GroupCall call, DeleteGroupsRequest request)
     {
@@ -113,6 +113,7 @@ internal sealed class GroupDeletions(GroupTable table)
 
             toDelete.AddRange(group.Offsets.InFlight.Where(partition => partition.Topic == topic));
             toDelete.AddRange(group.PendingOffsets.PartitionsOf(topic).Where(partition => !toDelete.Contains(partition)));
+            kept.Keep(group, toDelete, topicId);
             if (toDelete.Count > 0) AppendTombstones(group, toDelete, trailing: [], _ => { });
         }
     }
@@ -129,6 +130,7 @@ internal sealed class GroupDeletions(GroupTable table)
             List<TopicPartition> toDelete = [];
             foreach ((string topic, Dictionary<int, CommittedOffset> offsets) in group.Offsets.ByTopic)
             {
+                if (KeptOffsets.IsKept(topic)) continue;
                 foreach ((int partition, CommittedOffset offset) in offsets)
                 {
                     TopicPartition key = new(topic, partition);
@@ -137,6 +139,7 @@ internal sealed class GroupDeletions(GroupTable table)
                 }
             }
 
+            kept.Keep(group, toDelete, TopicId.None);
             if (toDelete.Count > 0) AppendTombstones(group, toDelete, trailing: [], _ => { });
         }
     }
@@ -164,18 +167,24 @@ internal sealed class GroupDeletions(GroupTable table)
         long nowMs = Math.Min(table.Now, table.ExpiryLimit()); // The limit keeps a clock that is ahead from expiring offsets.
         foreach ((string topic, Dictionary<int, CommittedOffset> offsets) in group.Offsets.ByTopic)
         {
-            if (group.Membership.IsSubscribedTo(topic)) continue;
+            bool isKept = KeptOffsets.IsKept(topic);
+            if (!isKept && group.Membership.IsSubscribedTo(topic)) continue;
             foreach ((int partition, CommittedOffset offset) in offsets)
             {
-                if (group.Membership.UnusedSinceMs(offset) is not { } since) continue;
-                since = Math.Max(since, group.TypeChangedAtMs);
-                long expiresAt = offset.ExpiresAtMs >= 0 ? offset.ExpiresAtMs : since + table.Limits.OffsetsRetentionMs;
+                long? expiresAt = isKept ? offset.CommittedAtMs + table.Limits.DeletedOffsetsRetentionMs : ExpiryOf(group, offset);
                 TopicPartition key = new(topic, partition);
                 if (expiresAt <= nowMs && !group.Offsets.IsInFlight(key) && !group.PendingOffsets.Holds(key)) expired.Add(key);
             }
         }
 
         return expired;
+    }
+
+    /// <summary>Null while the group uses the offset.</summary>
+    private long? ExpiryOf(Group group, CommittedOffset offset)
+    {
+        if (group.Membership.UnusedSinceMs(offset) is not { } since) return null;
+        return offset.ExpiresAtMs >= 0 ? offset.ExpiresAtMs : Math.Max(since, group.TypeChangedAtMs) + table.Limits.OffsetsRetentionMs;
     }
 
     /// <summary>

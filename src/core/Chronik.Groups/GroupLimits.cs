@@ -95,6 +95,9 @@ public sealed record GroupLimits
     /// </summary>
     public long OffsetsRetentionMs { get; init; } = 7L * 24 * 60 * 60 * 1000;
 
+    /// <summary>How long the offsets of a deleted topic are kept for an undo, in milliseconds; 0 without an object store.</summary>
+    internal long DeletedOffsetsRetentionMs { get; init; }
+
     /// <summary><c>offsets.retention.check.interval.ms</c>, default 10 min: how often to look for expired offsets and groups.</summary>
     public long OffsetsRetentionCheckMs { get; init; } = 600_000;
 }

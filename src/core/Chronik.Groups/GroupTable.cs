@@ -53,6 +53,9 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     /// <summary>When the log had been read. Older commits may come from an earlier coordinator.</summary>
     public long LoadedAt { get; set; }
 
+    /// <summary>The last write that gives a restored topic its offsets; 0 if there was none.</summary>
+    public long LastUndoWrite { get; set; }
+
     /// <summary>Committed offsets of all groups.</summary>
     public int OffsetCount { get; set; }
 

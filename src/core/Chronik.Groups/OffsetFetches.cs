@@ -16,6 +16,8 @@ internal sealed class OffsetFetches(GroupTable table)
     {
         // Stable offsets include those that are on their way to the log (KIP-447).
         long lastWrite = request.RequireStable ? LastWriteOf(request, call.Version) : NoWrite;
+        // Without the offsets of a topic that has just been restored, a consumer would skip its records.
+        lastWrite = Math.Max(lastWrite, table.LastUndoWrite);
         table.After(lastWrite, _ => table.Reply(call.Token, call.Version < ManyGroupsSince ? FetchOne(request) : FetchMany(request)));
     }
 
@@ -107,7 +109,7 @@ internal sealed class OffsetFetches(GroupTable table)
     {
         if (named is not null) return named;
         if (offsets is null) return [];
-        return offsets.ByTopic.Select(topic =>
+        return offsets.ByTopic.Where(topic => !KeptOffsets.IsKept(topic.Key)).Select(topic =>
         {
             (string name, Dictionary<int, CommittedOffset> byPartition) = topic;
             return new RequestedTopic(name, byPartition.Values.First().TopicId.Value, byPartition.Keys);
@@ -127,7 +129,8 @@ internal sealed class OffsetFetches(GroupTable table)
     /// <summary>Ignores an offset of another topic with the same name.</summary>
     private static CommittedOffset? Read(GroupOffsets? offsets, string topic, Guid topicId, int partition)
     {
-        if (offsets is null || !offsets.TryGet(new TopicPartition(topic, partition), out CommittedOffset offset)) return null;
+        if (offsets is null || KeptOffsets.IsKept(topic)) return null;
+        if (!offsets.TryGet(new TopicPartition(topic, partition), out CommittedOffset offset)) return null;
         return offset.IsOfOtherTopic(new TopicId(topicId)) ? null : offset;
     }
 

@@ -233,6 +233,9 @@ internal sealed class ChronikNode : IBrokerNode
         }
     }
 
+    public Task<KafkaOffset> CopyBeforeDeletionAsync(Partition partition, KafkaOffset before, TimeSpan most) =>
+        new CopyBeforeDeletion(Backup.Backups, _logger).WaitAsync(partition, before, most);
+
     public Task<IReadOnlyList<ItemResult>> MoveLeadersAsync(IReadOnlyList<LeaderMove> moves, TimeSpan timeout) =>
         _parts.TransferClient.TransferAsync(moves, timeout);
 

@@ -80,6 +80,9 @@ internal interface IBrokerNode
     /// </summary>
     Task<IReadOnlyList<ItemResult>> SubmitAsync(MetadataCommand command, TimeSpan timeout);
 
+    /// <inheritdoc cref="CopyBeforeDeletion.WaitAsync"/>
+    Task<KafkaOffset> CopyBeforeDeletionAsync(Partition partition, KafkaOffset before, TimeSpan most);
+
     /// <summary>
     /// Transfers the leadership of partitions to other replicas, on any node. Completes with one result for each move, in order, when this
     /// node knows the new leaders, or at the timeout. Errors: UNKNOWN_TOPIC_OR_PARTITION; ELECTION_NOT_NEEDED if the replica already leads;

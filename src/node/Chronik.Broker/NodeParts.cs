@@ -15,6 +15,7 @@ using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Broker.Transport;
+using Chronik.Groups;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Storage;
@@ -221,13 +222,20 @@ internal sealed class NodeParts : IDisposable
 
     public StorageStatus Storage => new(_dataDirectory, _storage.TotalBytes, _storage.FreeBytes, _storage.Failure?.Message);
 
+    /// <summary>The store's time for an undo begins only with the next restore point, so offsets are kept for twice as long.</summary>
+    private GroupLimits GroupLimitsOf(ChronikNodeOptions options) => options.GroupLimits with
+    {
+        OffsetMemory = OffsetMemory,
+        DeletedOffsetsRetentionMs = 2 * (long)(options.ObjectStore?.KeepDeleted.TotalMilliseconds ?? 0),
+    };
+
     public NodeSetup Setup(ActorSystem system, ChronikNodeOptions options) => new(
         Node,
         Partitions,
         new CoordinatorsSetup(
             GroupCoordinators,
             partition => GroupCoordinatorActor.Props(
-                Node, partition, _topics, options.GroupLimits with { OffsetMemory = OffsetMemory },
+                Node, partition, _topics, GroupLimitsOf(options),
                 group => GroupConfigs.Parse(Published.Image, group, Node.Self, Settings), Shares.SendAsync)),
         new CoordinatorsSetup(
             TransactionCoordinators,

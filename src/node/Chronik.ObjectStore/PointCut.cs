@@ -64,7 +64,8 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
         }
 
         RestoredPartition plan = FindCut(topic, isExact) is { } cut ? CutAt(cut) : _latest;
-        plan = plan.StartingAt(Start);
+        RestoredPartition exact = !isExact && FindCut(topic, isExact: true) is { } exactCut ? CutAt(exactCut) : plan;
+        plan = plan.StartingAt(Start) with { ExactCutRecords = exact.CutRecords ?? plan.CutRecords ?? 0 };
         if (!AtPoint.IsPaused && plan.End.Value < AtPoint.End) plan = plan with { MissedEnd = AtPoint.End };
         plan = plan with { Positions = FindPositions(), IsNewerThanOffsets = IsNewerThanOffsets };
         // New records must not begin before _latest.Resume. ResumingAfter adds one jump to its argument, so subtract that jump here.

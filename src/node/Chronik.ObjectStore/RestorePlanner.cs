@@ -103,6 +103,9 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
 
     public PartitionObjects[] List(StoredTopic topic) => PartitionObjects.List(store, [topic], requests, cancellation)[0];
 
+    public StoredPositions? LatestPositionsOf(PartitionId partition) =>
+        _positions.GetValueOrDefault(StoredPositions.Prefix(owner, partition)) ?? PreviousPlan?.Find(partition).Positions;
+
     /// <summary>Null if the list is gone or damaged.</summary>
     public List<RemoteRange>? TryRead(RangeList? list) => RangeList.TryRead(store, list?.Object.Key, cancellation);
 
@@ -243,7 +246,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         long begin = Math.Max(start, chosen.LastOrDefault().LogStart.Value);
         (list, chosen) = ExtendBackToStart(partition, new Choice(list, chosen), lists, ranges, begin);
 
-        StoredPositions? positions = _positions.GetValueOrDefault(StoredPositions.Prefix(owner, partition)) ?? former.Positions;
+        StoredPositions? positions = LatestPositionsOf(partition);
         HashSet<string> cutOff = [.. objects.Ranges.Where(former.HasCutOff).Select(StoreKeys.Text)];
         RestoredPartition planned = RestoredPartition.Empty.WithRanges(chosen.Where(range => range.Next.Value > begin)) with
         {

@@ -120,6 +120,9 @@ internal sealed record RestoredPartition
     [JsonInclude]
     internal long? CutRecords { get; init; }
 
+    /// <summary>About how many records an exact restore would leave out. It is not stored.</summary>
+    internal long ExactCutRecords { get; init; }
+
     /// <summary>The end offset that the restore point asks for, if the store lacks the objects to end there. Otherwise null.</summary>
     [JsonInclude]
     internal long? MissedEnd { get; init; }

@@ -21,6 +21,8 @@ internal static class BackupSteps
 
     public static readonly KeyValuePair<string, string?> Copied = new("remote.storage.enable", "true");
 
+    public static readonly KeyValuePair<string, string?> Excluded = new("remote.storage.enable", "false");
+
     public static ObjectStoreOptions Quick(IObjectStore store) => new(store)
     {
         UploadInterval = TimeSpan.FromMilliseconds(50),

@@ -148,11 +148,41 @@ public sealed class DefaultIntervalTests : IDisposable
         await UploadedAsync(input);
     }
 
+    [Theory]
+    [InlineData("orders", 1)]
+    [InlineData("shop-counts-repartition", 0)]
+    public async Task Records_are_copied_before_a_client_deletes_them_but_not_those_of_Kafka_Streams(string topic, int objects)
+    {
+        await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options);
+        Partition partition = await node.CreateAsync(topic);
+        await BackUpAsync(node);
+        await node.AppendAsync(partition, "last");
+
+        await node.Node.CopyBeforeDeletionAsync(partition, new KafkaOffset(1), Eventually.Timeout);
+
+        Assert.Equal(objects, partition.View.Remote.Ranges.Count);
+    }
+
+    [Fact]
+    public async Task A_store_that_hangs_does_not_stop_a_deletion()
+    {
+        await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options);
+        Partition partition = await node.CreateAsync("orders");
+        await BackUpAsync(node);
+        _store.HoldBack(_ => true);
+        await node.AppendAsync(partition, "last");
+
+        Task<KafkaOffset> end = node.Node.CopyBeforeDeletionAsync(partition, KafkaOffset.Unknown, TimeSpan.FromMilliseconds(50));
+
+        Assert.Equal((1, 0), ((await end.WaitAsync(Eventually.Timeout)).Value, partition.View.Remote.End.Value));
+        _store.Release();
+    }
+
     [Fact]
     public async Task Old_records_go_at_once_when_copying_is_turned_on()
     {
         await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options);
-        Partition partition = await node.CreateAsync("orders");
+        Partition partition = await node.CreateAsync("orders", 1, Excluded);
         await node.AppendAsync(partition, "old");
         await Eventually.GetAsync(() => StatusAsync(node), status => status.State == BackupState.UpToDate);
         Assert.StartsWith("no topic is copied", (await node.Node.Backup.BackUp(default).Result).Fault, StringComparison.Ordinal);

@@ -74,7 +74,7 @@ public sealed class RestorePointTests : IDisposable
         {
             // Only the new cluster's objects end after the jump.
             _store.HoldBack(key => !copiesAgain && StoreKeys.Parse(StoreKeys.NameOf(key))?.Next.Value > Gap);
-            await second.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true));
+            await second.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, Target: RestoreTarget.Exact));
             Assert.Equal("first before", Committed(await ServedAsync(second)));
             if (copiesAgain) await BackUpAsync(second);
         }
@@ -87,6 +87,40 @@ public sealed class RestorePointTests : IDisposable
         await VerifiedAsync(third);
         await third.Node.Backup.RestoreAsync(new TopicRestoreRequest("orders", "undone") { Until = lostAt }, default);
         Assert.Equal("first value before after", Committed(await ServedAsync(third, "undone")));
+    }
+
+    [Theory]
+    [InlineData("compact", false, "position in a compacted topic may be ahead of its output (orders: 1)")]
+    [InlineData("delete", true, "transactions may come back in part (orders: 3)")]
+    [InlineData("delete", false, null)]
+    public async Task A_restore_asks_only_if_it_must_either_skip_work_or_cut_records(string policy, bool hasTransaction, string? risk)
+    {
+        await using (NodeFixture old = await StartWithAsync(Options))
+        {
+            Partition other = await old.CreateAsync("other");
+            Partition orders = await CreateAsync(old, new KeyValuePair<string, string?>("cleanup.policy", policy));
+            if (hasTransaction) await AppendInTransactionAsync(old, orders, producer: 1, sequence: 0);
+            if (hasTransaction) await EndAsync(old, orders, producer: 1, isCommit: true);
+            foreach (Partition partition in (Partition[])[orders, other])
+            {
+                await PutAsync(old, partition, "later", "later");
+                await CopyAsync(old, partition);
+            }
+        }
+
+        await using NodeFixture fresh = await StartWithAsync(Options);
+        Task<RestoreResult> restore = fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true));
+        if (risk is null)
+        {
+            await restore;
+            Assert.Equal("first later", Committed(await ServedAsync(fresh)));
+            return;
+        }
+
+        string question = (await Assert.ThrowsAsync<ObjectStoreException>(() => restore)).Message;
+        Assert.Contains($"--exact skips no work, but cuts {(hasTransaction ? 4 : 2)} copied records", question, StringComparison.Ordinal);
+        Assert.Contains(risk, question, StringComparison.Ordinal);
+        Assert.Equal((0, 1), (fresh.Node.Metadata.Topics.Count, StoreKeys.LatestOwner(_store, default)));
     }
 
     [Fact]

@@ -95,14 +95,12 @@ public sealed class RestoredStateTests
     }
 
     [Fact]
-    public async Task One_setting_copies_all_topics_and_turning_it_off_deletes_nothing()
+    public async Task A_store_gets_all_topics_and_turning_it_off_deletes_nothing()
     {
         await using NodeFixture node = await StartWithAsync(Quick(_store) with { KeepDeleted = TimeSpan.Zero });
         Partition partition = await node.CreateAsync("plain");
         await node.AppendAsync(partition, "one");
-        Assert.False(partition.View.Config.IsRemote);
 
-        await SetAsync(node, ConfigResource.AllBrokers, ("log.remote.storage.enable", "true"));
         await UploadedAsync(partition);
         await SetAsync(node, ConfigResource.AllBrokers, ("log.remote.storage.enable", "false"));
         await FillAsync(node, records: 20); // Several rounds pass.
@@ -110,6 +108,25 @@ public sealed class RestoredStateTests
         Assert.False(partition.View.Config.IsRemote);
         Assert.Single(partition.View.Remote.Ranges);
         Assert.Single(RangeKeys(_store, partition));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_letters_of_a_copied_queue_are_restored(bool copiesByDefault)
+    {
+        await using (NodeFixture old = await StartWithAsync(Quick(_store)))
+        {
+            if (!copiesByDefault) await SetAsync(old, ConfigResource.AllBrokers, ("log.remote.storage.enable", "false"));
+            KeyValuePair<string, string?> takesLetters = new("errors.deadletterqueue.group.enable", "true");
+            await old.AppendAsync(await old.CreateAsync("dlq.orders", 1, takesLetters), "letter");
+            await old.CreateAsync("orders", 1, Copied);
+            await BackUpAsync(old);
+        }
+
+        await using NodeFixture fresh = await RestoreFromAsync(_store);
+
+        Assert.Equal(["letter"], NodeFixture.Values(await ServedAsync(fresh, "dlq.orders")));
     }
 
     /// <summary>A new part of a replica's state must get into the backup, too. Add it to StoredPositions, and then here.</summary>

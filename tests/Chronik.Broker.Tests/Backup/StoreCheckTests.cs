@@ -57,7 +57,7 @@ public sealed class StoreCheckTests
     public async Task A_damaged_object_is_a_fault_and_a_topic_without_a_copy_is_named()
     {
         await using NodeFixture node = await StartWithAsync(Quick(_store));
-        await node.CreateAsync("local");
+        await node.CreateAsync("local", 1, Excluded);
         string key = RangeKeys(_store, await FillAsync(node, records: 1))[0];
         byte[] intact = _store.Objects[key];
         _store.Delete([key], default);

@@ -44,7 +44,6 @@ public sealed class BadDayTests : IDisposable
 
     private async Task MakeMistakesAsync(NodeProcess node)
     {
-        await node.RunAsync("cluster config log.remote.storage.enable=true");
         await node.RunAsync($"topic create orders -r 1 -c retention.ms=-1 -c message.timestamp.after.max.ms={long.MaxValue}");
         await node.RunAsync("produce orders --json", """{"value":"tea","timestamp":1801404000000}""" + "\n"); // 2027-01-31T14:00Z
         await node.RunAsync("produce orders --json", """{"value":"rye","timestamp":1801404600000}""" + "\n");

@@ -63,7 +63,6 @@ public sealed class DefaultBackupTests : IDisposable
     private static async Task<NodeProcess> FillAsync(TestCluster cluster)
     {
         NodeProcess node = cluster.Nodes[0];
-        await node.RunAsync("cluster config log.remote.storage.enable=true");
         await node.RunAsync("topic create orders -p 6");
         await node.RunAsync("cluster backup");
         await node.RunAsync("produce orders -K :", string.Concat(Enumerable.Range(0, 60).Select(i => $"{i}:tea\n")));

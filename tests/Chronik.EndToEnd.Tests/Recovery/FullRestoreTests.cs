@@ -141,7 +141,7 @@ public sealed class FullRestoreTests : IDisposable
         await RegisterAsync(node, "payments-value", "payer");
         string[] commands =
         [
-            "cluster config log.remote.storage.enable=true log.retention.ms=-1", "topic create orders paid jobs due",
+            "cluster config log.retention.ms=-1", "topic create orders paid jobs due",
             "topic create prices -c cleanup.policy=compact -c key.index=on", "topic create later -c schedule.target=due",
             "topic create payments -c confluent.value.schema.validation=true",
             "topic create dlq.jobs -c errors.deadletterqueue.group.enable=true",

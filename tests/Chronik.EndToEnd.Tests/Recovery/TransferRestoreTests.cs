@@ -56,12 +56,12 @@ public sealed class TransferRestoreTests(ITestOutputHelper output) : IDisposable
             NodeProcess node = cluster.Nodes[0];
             if (round == 0)
             {
-                await node.RunAsync("topic create orders -p 1 -c remote.storage.enable=true");
-                await node.RunAsync("topic create accounts -p 2 -c remote.storage.enable=true");
+                await node.RunAsync("topic create orders -p 1");
+                await node.RunAsync("topic create accounts -p 2");
             }
             else
             {
-                output.WriteLine(await node.RunAsync("cluster restore --force"));
+                output.WriteLine(await node.RunAsync("cluster restore --force --exact"));
                 await FinishAsync(cluster, round * OrdersInRound);
             }
 

@@ -31,7 +31,8 @@ internal sealed class OperatorRestore(Simulation lost, string clusterId)
     public RestorePlan Run()
     {
         Decide(new RegisterBroker(_context.Self, [new BrokerEndpoint("PLAINTEXT", "localhost", 9092)], null));
-        RestorePlan dry = Repeat(new RestoreRequest(IsDry: Fault != ShellFault.ClaimInDryRun, IsForced: true), isReadOnly: true);
+        RestoreRequest dryRun = new(IsDry: Fault != ShellFault.ClaimInDryRun, IsForced: true, Target: RestoreTarget.Point);
+        RestorePlan dry = Repeat(dryRun, isReadOnly: true);
         if (_image.Topics.Count > 0) throw new SimulationFailure("a dry run creates topics");
         if (Fault == ShellFault.RestoreWithoutGap) ClaimWith(dry.MapPartitions((_, partition) => partition with { Skipped = null }));
         bool isExact = lost.Parameters.Store!.RestoresExactly && lost.Store!.Check.Restore.HasPoint;

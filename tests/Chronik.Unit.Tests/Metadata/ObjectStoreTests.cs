@@ -15,10 +15,45 @@ public sealed class ObjectStoreTests
             new World().Create("a", 1, 1, ("remote.storage.enable", "true")), KafkaError.InvalidConfig, "chronik.remote.store");
         World world = new(1, WithStore);
         World.Granted(world.Create("a", 1, 1, ("remote.storage.enable", "true")));
-        World.Granted(world.Create("b", 1, 1));
+        World.Granted(world.Create("b", 1, 1, ("remote.storage.enable", "false")));
         World.Granted(world.Create(TopicNames.ConsumerOffsets, 1, 1, ("cleanup.policy", "compact")));
         Assert.Equal(
             [true, false, true], ((string[])["a", "b", TopicNames.ConsumerOffsets]).Select(topic => world.Config(topic).IsRemote));
+    }
+
+    [Fact]
+    public void A_store_that_is_only_named_gets_a_topic_but_shortens_no_local_retention_and_refuses_no_setting()
+    {
+        World world = new(1, WithStore);
+        World.Granted(world.Create("a", 1, 1, ("local.retention.ms", "1")));
+        World.Granted(world.Create("b", 1, 1, ("local.retention.ms", "1"), ("cleanup.policy", "compact")));
+        Assert.True(world.Config("a") is { IsRemote: true, LocalRetentionMs: -1, LocalRetentionBytes: -1 });
+        IReadOnlyList<ConfigDescription> shown = TopicConfigs.Describe(world.Image, world.Image.Topics["a"], world.Context.Self, WithStore);
+        Assert.Equal("true", shown.Single(row => row.Key.Name == "remote.storage.enable").Value);
+
+        World.Granted(world.Change(ConfigResource.OfTopic("a"), ("remote.storage.enable", ConfigOperation.Set, "true")));
+
+        Assert.Equal(1, world.Config("a").LocalRetentionMs);
+    }
+
+    [Fact]
+    public void Letters_targets_and_snapshots_follow_their_source_unless_they_are_excluded_themselves()
+    {
+        (string, string?) copied = ("remote.storage.enable", "true"), letters = ("errors.deadletterqueue.group.enable", "true");
+        World world = new(1, new BrokerSettings([new("log.remote.storage.enable", "false")]) { HasObjectStore = true });
+        foreach (string topic in (string[])["due", "secret", "shop-snapshots", "other-snapshots"]) World.Granted(world.Create(topic, 1, 1));
+        foreach (string topic in (string[])["dlq.jobs", "dlq.due", "dlq.secret", "dlq.all"])
+            World.Granted(world.Create(topic, 1, 1, letters));
+        World.Granted(world.Create("dlq.later", 1, 1, letters, ("remote.storage.enable", "false")));
+        Assert.Empty(Copied());
+
+        World.Granted(world.Create("jobs", 1, 1, copied));
+        World.Granted(world.Create("later", 1, 1, copied, ("schedule.target", "due")));
+        World.Granted(world.Create("shop-events", 1, 1, copied, ("key.index", "versions")));
+
+        Assert.Equal(["dlq.all", "dlq.due", "dlq.jobs", "due", "jobs", "later", "shop-events", "shop-snapshots"], Copied());
+
+        string[] Copied() => [.. world.Image.Topics.Keys.Where(topic => world.Config(topic).IsRemote).Order(StringComparer.Ordinal)];
     }
 
     [Fact]
@@ -54,7 +89,9 @@ public sealed class ObjectStoreTests
         World.Refused(
             world.Change(topic, ("remote.storage.enable", ConfigOperation.Set, "false")), KafkaError.InvalidConfig,
             "The object store has records of this topic");
-        World.Refused(world.Replace(topic), KafkaError.InvalidConfig, "The object store has records of this topic");
+        World.Granted(world.Replace(topic)); // The default copies it, too.
+        World.Refused(
+            world.Replace(topic, ("remote.storage.enable", "false")), KafkaError.InvalidConfig, "The object store has records of this");
         World.Granted(world.Change(topic, ("remote.log.copy.disable", ConfigOperation.Set, "true")));
         Assert.True(world.Config("a").IsCopyDisabled);
         World.Granted(world.Change(

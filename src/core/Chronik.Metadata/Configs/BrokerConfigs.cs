@@ -38,7 +38,11 @@ internal static class BrokerConfigs
     /// <summary>
     /// The effective value on a broker: its dynamic config, the dynamic config of all brokers, its configuration file, or the default.
     /// </summary>
-    public static string Value(MetadataImage image, NodeId node, BrokerSettings settings, string key)
+    public static string Value(MetadataImage image, NodeId node, BrokerSettings settings, string key) =>
+        Chosen(image, node, settings, key) ?? Default(image, key);
+
+    /// <summary>The value that an operator has set; null if the default applies.</summary>
+    public static string? Chosen(MetadataImage image, NodeId node, BrokerSettings settings, string key)
     {
         ConfigKey known = ByName[key];
         if (known.IsDynamic)
@@ -47,7 +51,7 @@ internal static class BrokerConfigs
             if (Recorded(image, ConfigResource.AllBrokers, key) is { } common) return common;
         }
 
-        return settings.Find(key) ?? CoarserUnits.Find(settings, key) ?? Default(image, key);
+        return settings.Find(key) ?? CoarserUnits.Find(settings, key);
     }
 
     public static int IntValue(MetadataImage image, NodeId node, BrokerSettings settings, string key) =>
@@ -117,7 +121,8 @@ internal static class BrokerConfigs
             keyWithDefault = coarser[^1].Name; // The default is shown in the coarsest unit, such as log.retention.hours.
         }
 
-        synonyms.Add(new ConfigSynonym(keyWithDefault, Default(image, keyWithDefault), ConfigSource.Default));
+        string shown = name == RemoteConfigs.CopyAll && settings.HasObjectStore ? "true" : Default(image, keyWithDefault);
+        synonyms.Add(new ConfigSynonym(keyWithDefault, shown, ConfigSource.Default));
         return synonyms;
     }
 

@@ -4,7 +4,11 @@ using static Chronik.Metadata.TopicConfigs;
 namespace Chronik.Metadata;
 
 /// <summary>Decides which topics are copied to the object store, and validates the configs that go with remote.storage.enable.</summary>
-/// <remarks>A function named <c>value</c> returns a config's effective value. A Refuse method returns its reason, or null.</remarks>
+/// <remarks>
+/// A store gets every topic that is not excluded. But local retention and its rules apply only where remote.storage.enable was set to
+/// true, so that naming a store neither deletes local records nor makes a topic invalid. A function named <c>value</c> returns a config's
+/// effective value; for remote.storage.enable, that is false unless it was set. A Refuse method returns its reason, or null.
+/// </remarks>
 internal static class RemoteConfigs
 {
     /// <summary>The brokers' default for remote.storage.enable.</summary>
@@ -21,8 +25,12 @@ internal static class RemoteConfigs
         if (!settings.HasObjectStore) return false;
         if (topic.Name == TopicNames.ConsumerOffsets) return true;
         if (TopicNames.IsInternal(topic.Name)) return IsTrue(topic.Configs, RemoteStorageEnable);
-        return topic.Name == TopicNames.Schemas || IsRemote(key => Value(image, topic, node, settings, key));
+        return topic.Name == TopicNames.Schemas || IsIncluded(image, topic.Name, topic.Configs, node, settings);
     }
+
+    /// <summary>True if the store gets the topics that do not set remote.storage.enable.</summary>
+    public static bool CopiesByDefault(MetadataImage image, NodeId node, BrokerSettings settings) =>
+        settings.HasObjectStore && (BrokerConfigs.Chosen(image, node, settings, CopyAll) is not { } chosen || ConfigValues.Boolean(chosen));
 
     /// <summary>True if the topic's new records go to the object store.</summary>
     public static bool IsCopied(MetadataImage image, TopicImage topic, NodeId node, BrokerSettings settings) =>
@@ -58,7 +66,7 @@ internal static class RemoteConfigs
     }
 
     /// <summary>How much of the copied records the brokers keep; -1 for no limit.</summary>
-    public static (long Ms, long Bytes) LocalLimits(Func<string, string> value) => NeedOfLocalRecords(value) is null
+    public static (long Ms, long Bytes) LocalLimits(Func<string, string> value) => IsTiered(value) && NeedOfLocalRecords(value) is null
         ? (LocalRetention(value, LocalRetentionMs, RetentionMs), LocalRetention(value, LocalRetentionBytes, RetentionBytes))
         : (-1, -1); // The brokers keep all records, even if their default for local retention is shortened later.
 
@@ -67,7 +75,7 @@ internal static class RemoteConfigs
 
     public static string? RefuseShorterLocalRetention(Func<string, string> value)
     {
-        if (!IsRemote(value)) return null;
+        if (!IsTiered(value)) return null;
         bool isShortened = LocalRetention(value, LocalRetentionMs, RetentionMs) != ConfigValues.Long(value(RetentionMs))
             || LocalRetention(value, LocalRetentionBytes, RetentionBytes) != ConfigValues.Long(value(RetentionBytes));
         return isShortened && NeedOfLocalRecords(value) is { } need
@@ -76,7 +84,7 @@ internal static class RemoteConfigs
     }
 
     /// <summary>Brokers cannot keep records longer than the topic does.</summary>
-    public static string? RefuseLongerLocalRetention(Func<string, string> value) => IsRemote(value)
+    public static string? RefuseLongerLocalRetention(Func<string, string> value) => IsTiered(value)
         ? RefuseLonger(value, LocalRetentionMs, RetentionMs) ?? RefuseLonger(value, LocalRetentionBytes, RetentionBytes)
         : null;
 
@@ -90,17 +98,19 @@ internal static class RemoteConfigs
     /// </summary>
     public static string? RefuseDisabling(TopicChange change)
     {
-        TopicChange unchanged = change with { Configs = change.Before.Configs };
-        bool disables = IsRemote(unchanged.Value) && !IsRemote(change.Value);
+        bool disables = Includes(change.Before.Configs) && !Includes(change.Configs);
         return disables && !IsTrue(change.Configs, RemoteDeleteOnDisable)
             ? "The object store has records of this topic. To keep them there and copy no more, set remote.log.copy.disable=true. To "
                 + "delete them, set remote.log.delete.on.disable=true together with remote.storage.enable=false."
             : null;
+
+        bool Includes(IReadOnlyDictionary<string, string> configs) =>
+            IsIncluded(change.Draft.Image, change.Name, configs, change.Draft.Context.Self, change.Draft.Context.Settings);
     }
 
     /// <summary>
     /// True if the topic's copy is to be deleted: copying is off, and the user has confirmed the deletion. Without the confirmation, a
-    /// broker that starts without log.remote.storage.enable by mistake would delete copies.
+    /// broker that starts with log.remote.storage.enable=false by mistake would delete copies.
     /// </summary>
     public static bool IsCopyDeleted(MetadataImage image, TopicImage topic, NodeId node, BrokerSettings settings) =>
         IsTrue(topic.Configs, RemoteDeleteOnDisable) && !IsRemote(image, topic, node, settings);
@@ -117,7 +127,14 @@ internal static class RemoteConfigs
             + "-2 stands for the same.";
     }
 
-    private static bool IsRemote(Func<string, string> value) => ConfigValues.Boolean(value(RemoteStorageEnable));
+    private static bool IsIncluded(
+        MetadataImage image, string name, IReadOnlyDictionary<string, string> configs, NodeId node, BrokerSettings settings)
+    {
+        if (configs.TryGetValue(RemoteStorageEnable, out string? own)) return ConfigValues.Boolean(own);
+        return CopiesByDefault(image, node, settings) || (settings.HasObjectStore && CopyFollowers.Of(image).Contains(name));
+    }
+
+    private static bool IsTiered(Func<string, string> value) => ConfigValues.Boolean(value(RemoteStorageEnable));
 
     private static bool IsTrue(IReadOnlyDictionary<string, string> configs, string key) => configs.GetValueOrDefault(key) == "true";
 }

@@ -228,8 +228,8 @@ internal static class TopicConfigTable
             BrokerKey = RemoteConfigs.CopyAll,
             Type = ConfigType.Boolean,
             Default = "false",
-            Doc = "Whether committed records are copied to the object store (chronik.remote.store). Brokers need not keep them all then "
-                + "(local.retention.ms), and a cluster that has lost its disks can be restored.",
+            Doc = "Whether committed records are copied to the object store. With chronik.remote.store, they are copied unless false is "
+                + "set. Set true to let local.retention.ms and local.retention.bytes apply.",
         },
         Ignored(
             "unclean.leader.election.enable",

@@ -137,7 +137,8 @@ internal static class TopicConfigs
             if (key.BrokerKey is null) synonyms.Add(new ConfigSynonym(key.Name, key.Default, ConfigSource.Default));
             else synonyms.AddRange(BrokerConfigs.Synonyms(image, node, settings, key.BrokerKey));
             ConfigSource source = synonyms.Count > 0 ? synonyms[0].Source : ConfigSource.Default;
-            value = Value(image, topic, node, settings, key.Name);
+            bool isCopied = key.Name == RemoteStorageEnable && RemoteConfigs.IsRemote(image, topic, node, settings);
+            value = isCopied ? "true" : Value(image, topic, node, settings, key.Name);
             descriptions[i] = new ConfigDescription(key, value, source, IsReadOnly: false, synonyms);
         }
 

@@ -67,7 +67,7 @@ internal sealed class ImmediateBackup(
         if (_barrier.LostObjects > 0) return $"objects are damaged or lost ({_barrier.LostObjects}); run chronik cluster verify";
         int topics = _node.Metadata.Image.Topics.Keys.Count(name => !TopicNames.IsInternal(name));
         bool copiesNothing = topics > 0 && Uncopied().Count() == topics;
-        return copiesNothing ? $"no topic is copied; run chronik cluster config {RemoteConfigs.CopyAll}=true" : null;
+        return copiesNothing ? "no topic is copied: all are excluded or paused" : null;
     }
 
     private IEnumerable<string> Uncopied() =>

@@ -23,9 +23,9 @@ internal sealed class NodeBackup
         // The store's status gets its values from these functions: the backup's lag, and the controller's report on restore points.
         node.ObjectStore?.Status.MeasureLag = Backups.MeasureLag;
         node.ObjectStore?.Status.Points = () => Backups.Points.ControllerReport;
-        // A topic that sets remote.storage.enable=false itself is uncopied on purpose, so it is not counted.
+        // An excluded topic is uncopied on purpose, so only paused ones are counted.
         node.ObjectStore?.Status.CountUncopied = () => UncopiedTopics.Count(
-            topic => topic.Configs.GetValueOrDefault(TopicConfigs.RemoteStorageEnable) != "false");
+            topic => RemoteConfigs.IsRemote(node.Metadata.Image, topic, node.Self, node.Settings));
     }
 
     public PartitionBackups Backups { get; }
@@ -83,13 +83,13 @@ internal sealed class NodeBackup
     public Task<string?> FlushNodeAsync(TimeSpan timeout, bool needsPoint) =>
         FlushAsync(new(Backups, Replicas, BarrierScope.BeforeStop), timeout, needsPoint);
 
-    /// <summary>Copies the last records of topics that are about to be deleted, so that 'topic restore' can bring them back.</summary>
+    /// <summary>Copies the last records and positions of topics that are about to be deleted, for 'topic restore'.</summary>
     /// <returns>A text for the log about the uncopied partitions; null if there are none.</returns>
     public Task<string?> FlushTopicsAsync(IEnumerable<TopicReference> topics, TimeSpan timeout)
     {
         MetadataImage image = _node.Metadata.Image;
         HashSet<TopicId> ids = [.. topics.Select(IdOf)];
-        return FlushAsync(new(Backups, Replicas, BarrierScope.StableRecords) { Topics = ids }, timeout, needsPoint: false);
+        return FlushAsync(new(Backups, Replicas, BarrierScope.BeforeDeletion) { Topics = ids }, timeout, needsPoint: false);
 
         TopicId IdOf(TopicReference topic)
         {

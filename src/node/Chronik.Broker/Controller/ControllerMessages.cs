@@ -93,4 +93,8 @@ internal sealed class MetadataAppendException : Exception
 /// <summary>To /groups, and from there to every coordinator: topics were created, extended or deleted.</summary>
 /// <param name="Metadata">The metadata after the change.</param>
 /// <param name="Gone">Deleted topics, whose committed offsets must go, too.</param>
-internal sealed record TopicsChanged(MetadataImage Metadata, IReadOnlyList<TopicImage> Gone);
+internal sealed record TopicsChanged(MetadataImage Metadata, IReadOnlyList<TopicImage> Gone)
+{
+    /// <summary>True if 'topic restore' may have created a topic since the last message.</summary>
+    public bool MayHaveUndo { get; init; }
+}

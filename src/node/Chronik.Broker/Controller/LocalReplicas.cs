@@ -58,11 +58,15 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
             }
         }
 
+        bool mayChangeFollowers = configure.Count > 0 || deletedTopics.Count > 0;
+        if (mayChangeFollowers && setup.Settings.HasObjectStore) configure.UnionWith(ChangedFollowers(before, image));
         foreach (TopicId id in configure) partitions.Tell(new ConfigureTopic(id, ConfigOf(image, image.TopicsById[id])));
         if (deletedTopics.Count > 0)
             partitions.Tell(new UnassignReplicas([.. deletedTopics.SelectMany(AllReplicasOf).Select(replica => replica.Group)]));
-        bool haveTopicsChanged = records.Exists(entry => entry.Record is TopicCreated or TopicDeleted or PartitionsAdded);
-        if (haveTopicsChanged) groups.Tell(new TopicsChanged(image, deletedTopics));
+        bool haveTopicsChanged =
+            records.Exists(entry => entry.Record is TopicCreated or TopicRestored or TopicDeleted or PartitionsAdded);
+        bool hasRestore = records.Exists(entry => entry.Record is TopicRestored);
+        if (haveTopicsChanged) groups.Tell(new TopicsChanged(image, deletedTopics) { MayHaveUndo = hasRestore });
         if (assign.Count > 0) partitions.Tell(new AssignReplicas(assign));
         if (moved.Count == 0) return;
         List<PartitionId> movedAway = [.. moved.Where(entry => !IsHere(entry.Value)).Select(entry => entry.Key)];
@@ -77,6 +81,15 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
         }
     }
 
+    /// <summary>The topics whose backup begins or ends because of a change to another topic.</summary>
+    private IEnumerable<TopicId> ChangedFollowers(MetadataImage before, MetadataImage image)
+    {
+        if (RemoteConfigs.CopiesByDefault(image, setup.Node.Self, setup.Settings)) return [];
+        HashSet<string> changed = [.. CopyFollowers.Of(before)];
+        changed.SymmetricExceptWith(CopyFollowers.Of(image));
+        return changed.Where(image.Topics.ContainsKey).Select(name => image.Topics[name].Id);
+    }
+
     private bool IsHere(PartitionImage partition) => _isStandby || partition.Replicas.Contains(setup.Node.Self);
 
     /// <summary>
@@ -86,7 +99,7 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
     public void ApplyImage(MetadataImage before, MetadataImage image)
     {
         List<TopicImage> deletedTopics = [.. before.TopicsById.Values.Where(topic => !image.TopicsById.ContainsKey(topic.Id))];
-        groups.Tell(new TopicsChanged(image, deletedTopics));
+        groups.Tell(new TopicsChanged(image, deletedTopics) { MayHaveUndo = true });
         partitions.Tell(UpdateStandbyRoleAndListReplicas(image));
     }
 

@@ -5,6 +5,7 @@ using Chronik.Broker.Partitions;
 using Chronik.Groups;
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.ObjectStore;
 using Chronik.Protocol;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
@@ -119,6 +120,22 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         AwaitPropagation(new TopicsPropagated(changed.Metadata, IsCurrent: false));
         foreach (TopicImage topic in changed.Gone.Where(topic => !changed.Metadata.TakesOffsetsOf(topic.Name, topic.Id)))
             Step(() => _core.DeleteTopicOffsets(topic.Name, topic.Id));
+        if (changed.MayHaveUndo) GiveOffsetsBack(changed.Metadata);
+    }
+
+    private void GiveOffsetsBack(MetadataImage image)
+    {
+        List<UndoneTopic> undone = [];
+        foreach (TopicImage topic in image.Topics.Values)
+        {
+            if (topic.RestoreSource is not { Store: null } source) continue;
+            undone.Add(new UndoneTopic(topic.Name, topic.Id, source.Topic, partition => EndOf(source, partition)));
+        }
+
+        if (undone.Count > 0) Step(() => _core.GiveOffsetsBack(undone));
+
+        static KafkaOffset EndOf(RestoreSource source, int partition) =>
+            partition < source.Partitions.Count ? RestoredPartition.ReadOutline(source.Partitions[partition]).End : KafkaOffset.Zero;
     }
 
     private void AwaitPropagation(TopicsPropagated propagated) => _topics.UntilPropagated().PipeTo(Self, success: () => propagated);
@@ -145,6 +162,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
         AwaitPropagation(new TopicsPropagated(image, IsCurrent: true));
         Step(() => _core.DeleteOffsetsWithoutTopic(image.TakesOffsetsOf));
+        GiveOffsetsBack(image);
     }
 
     protected override void CarryOut()

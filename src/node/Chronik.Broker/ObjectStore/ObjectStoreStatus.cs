@@ -53,7 +53,7 @@ internal sealed class ObjectStoreStatus : IDisposable
             "Objects of partitions led by this node that are known to be damaged, or are missing and cannot be copied again.");
         _meter.CreateObservableGauge(
             "chronik.remote.uncopied.topics", () => CountUncopied(), "{topic}",
-            "Topics whose new records are not copied to the object store, without those that set remote.storage.enable=false.");
+            "Topics whose copying to the object store is paused by remote.log.copy.disable=true.");
         _meter.CreateObservableGauge(
             "chronik.remote.point.age", MeasurePointAge, "s",
             "Age of the newest restore point while a partition holds the next one back; otherwise 0.");

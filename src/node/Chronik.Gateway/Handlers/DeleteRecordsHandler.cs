@@ -20,22 +20,23 @@ internal sealed class DeleteRecordsHandler(GatewayServices services)
 
     protected override async ValueTask<DeleteRecordsResponse> HandleAsync(DeleteRecordsRequest body, Request request)
     {
-        DeleteRecordsResponse response = new();
-        foreach (DeleteRecordsRequest.DeleteRecordsTopic topic in body.Topics)
+        // The backup may use half of the timeout, so that the deletion keeps at least the other half.
+        TimeSpan copyTime = TimeSpan.FromMilliseconds(body.TimeoutMs / 2);
+        return new() { Topics = [.. await Task.WhenAll(body.Topics.Select(DeleteInTopicAsync)).ConfigureAwait(false)] };
+
+        async Task<DeleteRecordsResponse.DeleteRecordsTopicResult> DeleteInTopicAsync(DeleteRecordsRequest.DeleteRecordsTopic topic)
         {
             IEnumerable<Task<DeleteRecordsResponse.DeleteRecordsPartitionResult>> work =
-                topic.Partitions.Select(asked => DeleteAsync(topic.Name, asked));
-            response.Topics.Add(new() { Name = topic.Name, Partitions = [.. await Task.WhenAll(work).ConfigureAwait(false)] });
+                topic.Partitions.Select(asked => DeleteAsync(topic.Name, asked, copyTime));
+            return new() { Name = topic.Name, Partitions = [.. await Task.WhenAll(work).ConfigureAwait(false)] };
         }
-
-        return response;
     }
 
     protected override DeleteRecordsResponse Failure(DeleteRecordsRequest body, Request request, KafkaError error) =>
         new() { Topics = body.Topics.ConvertAll(topic => Refused(topic, error)) };
 
     private async Task<DeleteRecordsResponse.DeleteRecordsPartitionResult> DeleteAsync(
-        string topic, DeleteRecordsRequest.DeleteRecordsPartition asked)
+        string topic, DeleteRecordsRequest.DeleteRecordsPartition asked, TimeSpan copyTime)
     {
         if (TopicNames.IsInternal(topic)) return Describe(asked, KafkaError.InvalidTopicException, KafkaOffset.Unknown);
         (Partition? partition, KafkaError error) = Services.Node.FindLocalPartition(topic, asked.PartitionIndex);
@@ -45,7 +46,8 @@ internal sealed class DeleteRecordsHandler(GatewayServices services)
         // A compacted topic keeps the last record of each key forever, unless it also deletes old records.
         if (partition.View.Config is { IsCompacted: true, IsDeleted: false })
             return Describe(asked, KafkaError.PolicyViolation, KafkaOffset.Unknown);
-        DeleteRecordsResult result = await partition.DeleteRecordsAsync(new KafkaOffset(asked.Offset)).ConfigureAwait(false);
+        KafkaOffset before = await Services.Node.CopyBeforeDeletionAsync(partition, new(asked.Offset), copyTime).ConfigureAwait(false);
+        DeleteRecordsResult result = await partition.DeleteRecordsAsync(before).ConfigureAwait(false);
         return Describe(asked, result.Error, result.LowWatermark);
     }
 

@@ -128,7 +128,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         };
         Option<bool> exact = new("--exact")
         {
-            Description = "Cut every topic at the restore point; for programs that keep their position in a topic",
+            Description = "Cut every topic at the restore point, so that no work is skipped",
         };
         Command restore = Verb(
             "restore", "Restores the topics and settings of a lost cluster from chronik.remote.store into a new cluster",

@@ -12,6 +12,9 @@ internal enum BarrierScope
     /// <summary>The records that can be copied now.</summary>
     StableRecords,
 
+    /// <summary>Stable records and positions: all that the undo of a topic's deletion needs.</summary>
+    BeforeDeletion,
+
     /// <summary>Records, positions, deletions and the metadata.</summary>
     Everything,
 
@@ -181,7 +184,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
         return new DescribeCopies([.. ends.Keys])
         {
             Hurries = true,
-            Flushes = IncludesPositionsAndMetadata,
+            Flushes = IncludesPositionsAndMetadata || scope == BarrierScope.BeforeDeletion,
             Ends = ends,
             IncludesRestoring = true,
         };

@@ -64,7 +64,7 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
         if (!copy.IsRestoring)
         {
             _firstAnswer ??= copy;
-            bool wantsOnlyStable = scope is BarrierScope.StableRecords or BarrierScope.BeforeStop;
+            bool wantsOnlyStable = scope is BarrierScope.StableRecords or BarrierScope.BeforeDeletion or BarrierScope.BeforeStop;
             long end = wantsOnlyStable && _firstAnswer.StableEnd is { } stableEnd ? stableEnd : _firstAnswer.End;
             WantedEnd = Math.Min(WantedEnd ?? end, copy.End); // With relaxed durability, a log may come back shorter.
         }

@@ -103,6 +103,14 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
         return new CopiesDescribed(copies);
     }
 
+    /// <summary>Makes the records before an offset due for upload at once, if this node leads the partition.</summary>
+    public void HurryUploadTo(Partition partition, KafkaOffset end)
+    {
+        PartitionView view = partition.PublishedView;
+        KafkaOffset wantedTo = end < view.HighWatermark ? end : view.HighWatermark;
+        if (Find(partition, view)?.Requests.TryHurryUploadTo(wantedTo) == true) WorkBecameDue?.Invoke();
+    }
+
     /// <summary>
     /// True if this node is restoring the partition as its leader. False for a follower and for a leader without its lease, because they
     /// may not have heard that the restore is over.

@@ -10,8 +10,8 @@ namespace Chronik.Broker.Backup;
 /// <param name="IsDry">True to change nothing, and only return the plan.</param>
 /// <param name="IsForced">True to take the store even if its cluster still runs.</param>
 /// <param name="From">Another store, which is only read; null for the cluster's own.</param>
-internal sealed record RestoreRequest(
-    bool IsDry = false, bool IsForced = false, string? From = null, RestoreTarget Target = RestoreTarget.Point);
+/// <param name="Target">Null if the operator has chosen none: see <see cref="RestoreChoice"/>.</param>
+internal sealed record RestoreRequest(bool IsDry = false, bool IsForced = false, string? From = null, RestoreTarget? Target = null);
 
 /// <param name="Notes">How the new cluster differs from the old one.</param>
 internal sealed record RestoreResult(RestorePlan Plan, IReadOnlyList<string> Notes)
@@ -147,7 +147,8 @@ internal sealed class ClusterRestore
         using IObjectStore opened = StoreLocation.Open(location);
         using PatientStore store = new(opened, _options?.BusyPatience ?? PatientStore.UsualPatience);
         RestorePlanner planner = new(store, LastOwner.ReadFrom(store, Stopping).Number, ConcurrentRequests.Usual, Stopping);
-        RestoreResult result = await SubmitAsync(planner.PlanRestore(request.Target), location, request.IsDry).ConfigureAwait(false);
+        RestorePlan plan = isRepeated ? planner.PlanRestore(request.Target ?? RestoreTarget.Point) : Plan(planner, request);
+        RestoreResult result = await SubmitAsync(plan, location, request.IsDry).ConfigureAwait(false);
         return isRepeated ? result.With(RepeatedTrial) : result;
     }
 
@@ -181,7 +182,7 @@ internal sealed class ClusterRestore
 
         RestorePlan plan = isOurs
             ? last.Owner.Restores!
-            : WithLocalParts(new RestorePlanner(last.Store, last.Number, _options.Transfers, Stopping).PlanRestore(request.Target));
+            : WithLocalParts(Plan(new RestorePlanner(last.Store, last.Number, _options.Transfers, Stopping), request));
         RestoreResult dryRun = await SubmitAsync(plan, from: null, validateOnly: true).ConfigureAwait(false);
         if (request.IsDry) return isOurs ? dryRun.With(RepeatedRestore) : dryRun;
         if (!isOurs) last.Replace(ownClusterId, plan, Stopping);
@@ -192,6 +193,13 @@ internal sealed class ClusterRestore
         if (needsFirstPoint) RestorePoint.InitialFor(plan).Write(last.Store, isOurs ? last.Number : last.Next, Stopping);
         RestoreResult result = await SubmitAsync(plan, from: null, validateOnly: false).ConfigureAwait(false);
         return isOurs ? result.With(RepeatedRestore) : result;
+    }
+
+    private static RestorePlan Plan(RestorePlanner planner, RestoreRequest request)
+    {
+        RestorePlan plan = planner.PlanRestore(request.Target ?? RestoreTarget.Point);
+        if (request.Target is null) RestoreChoice.RequireNeedless(plan);
+        return plan;
     }
 
     private static RestorePlan WithLocalParts(RestorePlan plan) =>

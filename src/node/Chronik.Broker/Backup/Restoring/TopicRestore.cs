@@ -59,6 +59,7 @@ internal sealed class TopicRestore(
         (KeptTopic kept, PartitionObjects[] objects) = Choose(request);
         DateTimeOffset asOf = request.Until ?? DateTimeOffset.MaxValue;
         RestoredTopic topic = Planner.PlanKept(ToNewTopic(kept.AsOf(asOf), request.NewName), objects, asOf, ExpiredUntil(kept));
+        if (request.NewName == request.Name) topic = WithShareStarts(topic);
         int highestPartition = request.UntilOffsets.Keys.DefaultIfEmpty().Max();
         if (highestPartition >= topic.Partitions.Count)
             throw new ObjectStoreException($"{request.Name} has no partition {highestPartition}: it has {topic.Partitions.Count}");
@@ -111,17 +112,31 @@ internal sealed class TopicRestore(
         }
     }
 
+    /// <summary>Adds the last stored positions of the share groups. The coordinators keep the offsets of other groups.</summary>
+    private RestoredTopic WithShareStarts(RestoredTopic topic)
+    {
+        return topic with { Partitions = [.. topic.Partitions.Select((plan, number) => plan with { Positions = PositionsOf(number) })] };
+
+        StoredPositions? PositionsOf(int number) =>
+            Planner.LatestPositionsOf(new PartitionId(new TopicId(topic.Topic.Id), number))?.ShareStarts is { } starts
+                ? new StoredPositions { ShareStarts = starts }
+                : null;
+    }
+
     /// <summary>
     /// Renames the topic, and turns copying on and retention off. Retention may have been the mistake, and would delete the records again.
     /// </summary>
-    private static StoredTopic ToNewTopic(StoredTopic topic, string name)
+    private StoredTopic ToNewTopic(StoredTopic topic, string name)
     {
         SortedDictionary<string, string> configs = new(topic.Configs, StringComparer.Ordinal)
         {
             [TopicConfigs.RetentionMs] = "-1",
             [TopicConfigs.RetentionBytes] = "-1",
-            [TopicConfigs.RemoteStorageEnable] = "true",
         };
+        // Where the default copies the topic, a needless true would put a local retention into effect.
+        bool needsOwnValue = configs.ContainsKey(TopicConfigs.RemoteStorageEnable)
+            || !RemoteConfigs.CopiesByDefault(_node.Metadata.Image, _node.Self, _node.Settings);
+        if (needsOwnValue) configs[TopicConfigs.RemoteStorageEnable] = "true";
         foreach (string key in DroppedConfigs) configs.Remove(key);
         return topic with { Name = name, Configs = configs };
     }
