@@ -41,7 +41,7 @@ internal static class BackupSteps
     public static async Task<NodeFixture> RestoreFromAsync(IObjectStore store)
     {
         NodeFixture fresh = await NodeFixture.StartAsync(objectStore: Quick(store));
-        await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true));
+        await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, Target: RestoreTarget.Point));
         return fresh;
     }
 

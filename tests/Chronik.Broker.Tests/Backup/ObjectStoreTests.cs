@@ -131,7 +131,7 @@ public sealed class ObjectStoreTests
         (string Key, string Time) resume = ("schedule.resume.at", "2020-01-01T00:00Z");
         await using (NodeFixture old = await StartAsync())
         {
-            await old.CreateAsync("due", 1);
+            await old.CreateAsync("due", 1, Excluded);
             Partition schedule = await old.CreateAsync("orders", 1, Copied, new("schedule.target", "due"), new(resume.Key, resume.Time));
             await old.AppendAsync(schedule, "tea");
             await UploadedAsync(schedule);
@@ -334,7 +334,7 @@ public sealed class ObjectStoreTests
         await using (NodeFixture old = await StartAsync())
         {
             Partition orders = await old.CreateAsync("orders", 1, Copied);
-            Partition lost = await old.CreateAsync("lost");
+            Partition lost = await old.CreateAsync("lost", 1, Excluded);
             Partition offsets = await old.CreateAsync(TopicNames.ConsumerOffsets);
             for (int i = 0; i < 10; i++) await old.AppendAsync(orders, $"{i}");
             await old.AppendAsync(lost, "a", "b");

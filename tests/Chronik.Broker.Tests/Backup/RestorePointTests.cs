@@ -74,7 +74,7 @@ public sealed class RestorePointTests : IDisposable
         {
             // Only the new cluster's objects end after the jump.
             _store.HoldBack(key => !copiesAgain && StoreKeys.Parse(StoreKeys.NameOf(key))?.Next.Value > Gap);
-            await second.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, Target: RestoreTarget.Exact));
+            await second.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, Target: RestoreTarget.Point));
             Assert.Equal("first before", Committed(await ServedAsync(second)));
             if (copiesAgain) await BackUpAsync(second);
         }
@@ -90,8 +90,8 @@ public sealed class RestorePointTests : IDisposable
     }
 
     [Theory]
-    [InlineData("compact", false, "position in a compacted topic may be ahead of its output (orders: 1)")]
-    [InlineData("delete", true, "transactions may come back in part (orders: 3)")]
+    [InlineData("compact", false, "--point cuts no record, but a program with its position in a topic may skip work")]
+    [InlineData("delete", true, "--point cuts 3 records (orders: 3)")]
     [InlineData("delete", false, null)]
     public async Task A_restore_asks_only_if_it_must_either_skip_work_or_cut_records(string policy, bool hasTransaction, string? risk)
     {
@@ -118,7 +118,7 @@ public sealed class RestorePointTests : IDisposable
         }
 
         string question = (await Assert.ThrowsAsync<ObjectStoreException>(() => restore)).Message;
-        Assert.Contains($"--exact skips no work, but cuts {(hasTransaction ? 4 : 2)} copied records", question, StringComparison.Ordinal);
+        Assert.Contains($"--exact skips no work, but cuts {(hasTransaction ? 4 : 2)} records", question, StringComparison.Ordinal);
         Assert.Contains(risk, question, StringComparison.Ordinal);
         Assert.Equal((0, 1), (fresh.Node.Metadata.Topics.Count, StoreKeys.LatestOwner(_store, default)));
     }
@@ -240,7 +240,7 @@ public sealed class RestorePointTests : IDisposable
         await LoseWithOpenTransactionAsync();
         await using NodeFixture fresh = await StartWithAsync(Options);
         _store.HoldBack(key => StoreKeys.Parse(StoreKeys.NameOf(key))?.Next.Value > Gap);
-        await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true));
+        await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, Target: RestoreTarget.Point));
         Partition orders = await ServedAsync(fresh);
         fresh.Node.Backup.Backups.Points.RequestPoint();
         await Eventually.TrueAsync(() => orders.DeletionPause?.End == orders.View.HighWatermark.Value);
@@ -415,7 +415,7 @@ public sealed class RestorePointTests : IDisposable
     {
         await using NodeFixture node = await StartWithAsync(Options);
         await node.CreateAsync("other", 1, Copied);
-        Partition orders = await node.CreateAsync("orders");
+        Partition orders = await node.CreateAsync("orders", 1, Excluded);
         await AppendInTransactionAsync(node, orders, producer: 1, sequence: 0);
         await EndAsync(node, orders, producer: 1, isCommit: true);
         await BackUpAsync(node);

@@ -61,7 +61,7 @@ public sealed class TransferRestoreTests(ITestOutputHelper output) : IDisposable
             }
             else
             {
-                output.WriteLine(await node.RunAsync("cluster restore --force --exact"));
+                output.WriteLine(await node.RunAsync("cluster restore --force --point"));
                 await FinishAsync(cluster, round * OrdersInRound);
             }
 

@@ -116,6 +116,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         """)]
     [InlineData("balance --dry-run --json", "POST /cluster/balance?dry-run=true", Plan + "\n")]
     [InlineData("restore --no-wait --json", "POST /cluster/restore", null)]
+    [InlineData("restore --point --no-wait", "POST /cluster/restore?point=true", null)]
     [InlineData("restore --latest --no-wait", "POST /cluster/restore?latest=true", null)]
     [InlineData("restore --force --no-wait", "POST /cluster/restore?force=true", null)]
     [InlineData("restore --from s3://b/a&b --dry-run", "POST /cluster/restore/trial?from=s3%3A%2F%2Fb%2Fa%26b&dry-run=true", null)]

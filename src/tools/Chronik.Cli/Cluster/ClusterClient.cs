@@ -76,13 +76,13 @@ internal sealed class ClusterClient : IDisposable
         SendAsync(HttpMethod.Post, "/cluster/balance?dry-run=true", ClusterJson.Default.PlanAnswer, stop);
 
     /// <param name="from">For a trial restore: the store to read, whose cluster may still run. Otherwise null.</param>
-    public Task<RestoreAnswer> RestoreAsync(bool isDry, bool isForced, bool isLatest, bool isExact, string? from, CancellationToken stop)
+    /// <param name="choice">"exact", "point" or "latest"; null without a choice.</param>
+    public Task<RestoreAnswer> RestoreAsync(bool isDry, bool isForced, string? choice, string? from, CancellationToken stop)
     {
         List<string> query = [];
         if (from is not null) query.Add($"from={Uri.EscapeDataString(from)}");
         if (isDry) query.Add("dry-run=true");
-        if (isLatest) query.Add("latest=true");
-        if (isExact) query.Add("exact=true");
+        if (choice is not null) query.Add($"{choice}=true");
         if (isForced) query.Add("force=true");
         string path = $"/cluster/restore{(from is null ? "" : "/trial")}?{string.Join('&', query)}".TrimEnd('?');
         return SendAsync(HttpMethod.Post, path, ClusterJson.Default.RestoreAnswer, stop, RestoreTimeout);

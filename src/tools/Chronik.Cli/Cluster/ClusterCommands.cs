@@ -130,18 +130,25 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         {
             Description = "Cut every topic at the restore point, so that no work is skipped",
         };
+        Option<bool> point = new("--point")
+        {
+            Description = "Cut only transactions and groups' positions at the restore point; a position in a topic may skip work",
+        };
+        Option<bool>[] choices = [exact, point, latest];
         Command restore = Verb(
             "restore", "Restores the topics and settings of a lost cluster from chronik.remote.store into a new cluster",
-            (run, parsed) => run.RestoreAsync(Get(parsed, _force), Get(parsed, latest), Get(parsed, exact), Get(parsed, _from)),
-            _dry, _from, _force, latest, exact);
+            (run, parsed) => run.RestoreAsync(Get(parsed, _force), ChoiceIn(parsed), Get(parsed, _from)),
+            _dry, _from, _force, exact, point, latest);
         restore.Validators.Add(given =>
         {
             if (given.GetResult(_from) is not null && given.GetResult(_force) is { Implicit: false })
                 given.AddError($"{Misuse.NameOf(given)} takes either --from or --force: a trial never takes the store");
-            if (given.GetResult(latest) is { Implicit: false } && given.GetResult(exact) is { Implicit: false })
-                given.AddError($"{Misuse.NameOf(given)} takes either --latest or --exact");
+            if (choices.Count(choice => given.GetResult(choice) is { Implicit: false }) > 1)
+                given.AddError($"{Misuse.NameOf(given)} takes only one of --exact, --point and --latest");
         });
         return restore;
+
+        string? ChoiceIn(ParseResult parsed) => Array.Find(choices, choice => Get(parsed, choice))?.Name.TrimStart('-');
     }
 
     private Command Verb(string name, string description, Func<ClusterRun, Task<int>> action, params Symbol[] symbols) =>

@@ -117,11 +117,11 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
     }
 
     /// <param name="from">For a trial restore: the store to read, whose cluster may still run. Otherwise null.</param>
-    public async Task<int> RestoreAsync(bool isForced, bool isLatest, bool isExact, string? from)
+    public async Task<int> RestoreAsync(bool isForced, string? choice, string? from)
     {
         string watching = !IsDry && !isForced && from is null ? ", and watching whether its cluster still runs" : "";
-        RestoreAnswer answer = await AwaitStoreAsync(client.RestoreAsync(IsDry, isForced, isLatest, isExact, from, stop), watching);
-        await ShowAsync(answer, ClusterJson.Default.RestoreAnswer, one => BackupText.OfCluster(one, isLatest));
+        RestoreAnswer answer = await AwaitStoreAsync(client.RestoreAsync(IsDry, isForced, choice, from, stop), watching);
+        await ShowAsync(answer, ClusterJson.Default.RestoreAnswer, one => BackupText.OfCluster(one, isLatest: choice == "latest"));
         return IsDry || answer.Topics.Count == 0 ? ExitCodes.Done : await Follow.RestoreAsync();
     }
 

@@ -50,9 +50,9 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         WithDryRun("/cluster/topics/{topic}/replicas", ChangeFactorAsync, OnlyCount).Does("Change the replication factor of a topic"),
         Route("DELETE", "/cluster/moves", CancelMovesAsync).Does("Cancel all moves, and pause the balancer"),
         WithDryRun("/cluster/level", RaiseLevelAsync, new() { Parameters = ["level"] }).Does("Raise the level, for good"),
-        WithDryRun("/cluster/restore", RestoreAsync, new() { Flags = ["force", "latest", "exact"] })
-            .Does("Restore a lost cluster into this one. `latest` and `exact` exclude each other"),
-        WithDryRun("/cluster/restore/trial", RestoreTrialAsync, new() { Parameters = ["from"], Flags = ["latest", "exact"] })
+        WithDryRun("/cluster/restore", RestoreAsync, new() { Flags = ["force", "exact", "point", "latest"] })
+            .Does("Restore a lost cluster into this one. `exact`, `point` and `latest` exclude each other"),
+        WithDryRun("/cluster/restore/trial", RestoreTrialAsync, new() { Parameters = ["from"], Flags = ["exact", "point", "latest"] })
             .Does("Restore from the store of another cluster, and only read that store"),
         Route("POST", "/cluster/backup", BackUpAsync)
             .Does("Copy now. Answers with a line of JSON each second. The last has `ended`, and `fault` is null if the backup is complete"),
@@ -259,13 +259,15 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
 
     private async Task AnswerRestoreAsync(HttpContext context, RestoreRequest request)
     {
-        if (context.IsFlagSet("latest") && context.IsFlagSet("exact"))
+        if (((string[])["exact", "point", "latest"]).Count(context.IsFlagSet) > 1)
         {
-            await FailAsync(context, StatusCodes.Status400BadRequest, "a restore takes either latest or exact").ConfigureAwait(false);
+            const string Refusal = "a restore takes only one of exact, point and latest";
+            await FailAsync(context, StatusCodes.Status400BadRequest, Refusal).ConfigureAwait(false);
             return;
         }
 
         if (context.IsFlagSet("latest")) request = request with { Target = RestoreTarget.Latest };
+        if (context.IsFlagSet("point")) request = request with { Target = RestoreTarget.Point };
         if (context.IsFlagSet("exact")) request = request with { Target = RestoreTarget.Exact };
         RestoreAnswer answer = (await Node.Restore.RestoreAsync(request).ConfigureAwait(false)).ToAnswer();
         await WriteAsync(context, StatusCodes.Status200OK, answer, ClusterJson.Default.RestoreAnswer).ConfigureAwait(false);

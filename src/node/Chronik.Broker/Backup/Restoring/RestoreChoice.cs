@@ -14,22 +14,24 @@ internal static class RestoreChoice
 
     /// <summary>Throws unless the plan keeps all copied records of the users' topics, and skips no work.</summary>
     /// <param name="plan">Made for <see cref="RestoreTarget.Point"/>.</param>
-    /// <exception cref="ObjectStoreException">The message shows both outcomes.</exception>
+    /// <exception cref="ObjectStoreException">The message shows each outcome that differs.</exception>
     public static void RequireNeedless(RestorePlan plan)
     {
         List<RestoredTopic> topics = [.. plan.Topics.Where(topic => !TopicNames.IsInternal(topic.Topic.Name))];
-        List<RestoredTopic> later = topics.FindAll(topic => LaterRecords(topic) > 0);
-        List<RestoredTopic> torn = topics.FindAll(topic => topic.Partitions.Any(partition => partition.CutRecords > 0));
-        List<RestoredTopic> ahead = topics.Count > 1 ? later.FindAll(IsCompacted) : [];
+        List<RestoredTopic> torn = topics.FindAll(topic => CutRecords(topic) > 0);
+        List<RestoredTopic> ahead = topics.Count > 1 ? topics.FindAll(topic => KeptRecords(topic) > 0 && IsCompacted(topic)) : [];
         if (torn.Count == 0 && ahead.Count == 0) return;
-        List<string> risks = ["groups may skip work"];
-        if (torn.Count > 0) risks.Add($"transactions may come back in part ({List(torn)})");
-        if (ahead.Count > 0) risks.Add($"a program's position in a compacted topic may be ahead of its output ({List(ahead)})");
-        long records = later.Sum(LaterRecords);
+        List<string> outcomes = [$"--exact skips no work, but cuts {Count(topics, LaterRecords)}"];
+        if (topics.Exists(topic => KeptRecords(topic) > 0))
+        {
+            string risk = ahead.Count == 0 ? "" : $": compacted topics keep {Count(ahead, KeptRecords)} from after the point";
+            outcomes.Add($"--point cuts {Count(torn, CutRecords)}, but a program with its position in a topic may skip work{risk}");
+        }
+
+        if (torn.Count > 0) outcomes.Add("--latest cuts nothing, but transactions may come back in part, and groups may skip work");
         throw new ObjectStoreException(
             "the store has records that are newer than its restore point, so the restore needs a choice; nothing was done. "
-            + $"--exact skips no work, but cuts {records} copied records ({List(later)}); 'chronik topic restore' can still get them. "
-            + $"--latest keeps these {records} records, but {string.Join(", and ", risks)}. With --dry-run, each shows its result.");
+            + $"{string.Join(". ", outcomes)}. Records that are cut stay in the store. With --dry-run, each option shows its result.");
 
         bool IsCompacted(RestoredTopic topic)
         {
@@ -41,7 +43,18 @@ internal static class RestoreChoice
 
     private static long LaterRecords(RestoredTopic topic) => topic.Partitions.Sum(partition => partition.ExactCutRecords);
 
-    private static string List(List<RestoredTopic> topics) =>
-        string.Join(", ", topics.OrderByDescending(LaterRecords).Take(NamesShown).Select(one => $"{one.Topic.Name}: {LaterRecords(one)}"))
-        + (topics.Count > NamesShown ? $", and {topics.Count - NamesShown} more topics" : "");
+    private static long CutRecords(RestoredTopic topic) => topic.Partitions.Sum(partition => partition.CutRecords ?? 0);
+
+    private static long KeptRecords(RestoredTopic topic) => LaterRecords(topic) - CutRecords(topic);
+
+    /// <summary>Such as "12 records (orders: 10, prices: 2)".</summary>
+    private static string Count(List<RestoredTopic> topics, Func<RestoredTopic, long> records)
+    {
+        List<RestoredTopic> affected = [.. topics.Where(topic => records(topic) > 0).OrderByDescending(records)];
+        if (affected.Count == 0) return "no record";
+        string names = string.Join(", ", affected.Take(NamesShown).Select(topic => $"{topic.Topic.Name}: {records(topic)}"));
+        string more = affected.Count > NamesShown ? $", and {affected.Count - NamesShown} more topics" : "";
+        long sum = affected.Sum(records);
+        return $"{sum} {(sum == 1 ? "record" : "records")} ({names}{more})";
+    }
 }
