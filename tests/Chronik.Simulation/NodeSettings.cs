@@ -18,6 +18,7 @@ internal static class NodeSettings
         Dictionary<string, string> defaults = new()
         {
             ["log.retention.ms"] = "-1",
+            ["log.remote.storage.enable"] = "false", // The run chooses its copied topics, so that it also has one without a copy.
             ["log.cleaner.delete.retention.ms"] = "100",
             ["message.max.bytes"] = $"{Parameters.MaxMessageBytes}",
             ["min.insync.replicas"] = $"{parameters.MinInsyncReplicas}",

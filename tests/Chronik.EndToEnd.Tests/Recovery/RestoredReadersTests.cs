@@ -97,7 +97,7 @@ public sealed class RestoredReadersTests : IDisposable
         }
 
         TestCluster fresh = await BackedUpCluster.StartAsync(nodes, _store);
-        await fresh.Nodes[0].RunAsync("cluster restore --force");
+        await fresh.Nodes[0].RunAsync("cluster restore --force --point");
         return fresh;
     }
 }
