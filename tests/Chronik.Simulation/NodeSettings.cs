@@ -17,6 +17,7 @@ internal static class NodeSettings
     {
         Dictionary<string, string> defaults = new()
         {
+            ["log.remote.storage.enable"] = "false", // The run chooses its copied topics, so that it also has one without a copy.
             ["log.cleaner.delete.retention.ms"] = "100",
             ["message.max.bytes"] = $"{Parameters.MaxMessageBytes}",
             ["min.insync.replicas"] = $"{parameters.MinInsyncReplicas}",

@@ -21,6 +21,8 @@ internal static class BackupSteps
 
     public static readonly KeyValuePair<string, string?> Copied = new("remote.storage.enable", "true");
 
+    public static readonly KeyValuePair<string, string?> Excluded = new("remote.storage.enable", "false");
+
     public static ObjectStoreOptions Quick(IObjectStore store) => new(store)
     {
         UploadInterval = TimeSpan.FromMilliseconds(50),
@@ -39,7 +41,7 @@ internal static class BackupSteps
     public static async Task<NodeFixture> RestoreFromAsync(IObjectStore store)
     {
         NodeFixture fresh = await NodeFixture.StartAsync(objectStore: Quick(store));
-        await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true));
+        await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, Target: RestoreTarget.Point));
         return fresh;
     }
 

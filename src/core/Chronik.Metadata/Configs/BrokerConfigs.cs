@@ -120,7 +120,8 @@ internal static class BrokerConfigs
             keyWithDefault = coarser[^1].Name; // The default is shown in the coarsest unit, such as log.retention.hours.
         }
 
-        synonyms.Add(new ConfigSynonym(keyWithDefault, Default(image, keyWithDefault), ConfigSource.Default));
+        string shown = name == RemoteConfigs.CopyAll && settings.HasObjectStore ? "true" : Default(image, keyWithDefault);
+        synonyms.Add(new ConfigSynonym(keyWithDefault, shown, ConfigSource.Default));
         return synonyms;
     }
 
