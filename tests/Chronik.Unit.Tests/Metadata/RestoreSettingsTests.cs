@@ -36,6 +36,18 @@ public sealed class RestoreSettingsTests
         Assert.Equal([new("retention.ms", "-1")], _new.Image.Topics["t"].Configs);
     }
 
+    [Theory]
+    [InlineData("key.index", "off", 604_800_000)]
+    [InlineData("key.index", "on", -1)]
+    [InlineData("errors.deadletterqueue.group.enable", "true", -1)]
+    public void The_old_default_retention_deletes_no_keys_and_letters_that_it_had_spared(string key, string value, long retentionMs)
+    {
+        World world = new(settings: new BrokerSettings([new("log.retention.ms", "5")]));
+        SettingsToRestore settings = new([], MetadataBackup.TopicDefaultsOf(_new.Image, _new.Context.Settings));
+        Granted(world.Do(new RestoreTopics([Topic([new(key, value)])], 1, 0) { Settings = settings }).Results.Single());
+        Assert.Equal(retentionMs, world.Config("t").RetentionMs);
+    }
+
     [Fact]
     public void A_controller_without_a_store_does_not_turn_off_the_copy_that_is_being_restored()
     {

@@ -113,9 +113,10 @@ internal static class RestoreCommands
             else configs.Add(new(key, value));
         }
 
-        foreach ((string key, string value) in differingDefaults.Where(old => !configs.Exists(config => config.Key == old.Key)))
+        foreach ((string key, string oldDefault) in differingDefaults.Where(old => !configs.Exists(config => config.Key == old.Key)))
         {
-            if (key == TopicConfigs.RemoteStorageEnable && !NeedsCopy(draft, topic, value)) continue;
+            if (key == TopicConfigs.RemoteStorageEnable && !NeedsCopy(draft, topic, oldDefault)) continue;
+            string value = key == TopicConfigs.RetentionMs && OutlastedRetention(topic, oldDefault) ? "-1" : oldDefault;
             configs.Add(new(key, value));
             notes.Add($"{key}={value} is set, because the new cluster has another default", topic.Name);
         }
@@ -123,6 +124,12 @@ internal static class RestoreCommands
         if (topic.ReplicationFactor > brokers) notes.Add($"The replication factor is lowered to {brokers}", topic.Name);
         return topic with { Configs = configs, ReplicationFactor = Math.Min(topic.ReplicationFactor, brokers) };
     }
+
+    /// <summary>True if the old retention has spared the topic's keys or open letters, which it would not as the topic's own.</summary>
+    private static bool OutlastedRetention(NewTopic topic, string oldDefault) =>
+        topic.Configs.Any(config => config is { Key: DeadLetterConfigs.Consent, Value: "true" })
+        || (topic.Configs.Any(config => config is { Key: TopicConfigs.KeyIndex, Value: not "off" })
+            && oldDefault == TopicConfigs.Find(TopicConfigs.RetentionMs)!.Default);
 
     /// <summary>
     /// True if the old default of remote.storage.enable must be set, to keep the topic in the backup. An old default of false is not set,
