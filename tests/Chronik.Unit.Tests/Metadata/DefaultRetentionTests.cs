@@ -1,5 +1,3 @@
-using Chronik.Model;
-
 namespace Chronik.Metadata.Tests;
 
 /// <summary>A retention that was chosen is obeyed. The default spares unfinished work, and never ends for state.</summary>
