@@ -90,7 +90,7 @@ public sealed class RestorePointTests : IDisposable
     }
 
     [Theory]
-    [InlineData("compact", false, "--point cuts no record, but a program with its position in a topic may skip work")]
+    [InlineData("compact", false, "--point cuts no record, but a program that stores its own position may skip work")]
     [InlineData("delete", true, "--point cuts 3 records (orders: 3)")]
     [InlineData("delete", false, null)]
     public async Task A_restore_asks_only_if_it_must_either_skip_work_or_cut_records(string policy, bool hasTransaction, string? risk)

@@ -45,5 +45,22 @@ public sealed class WholeUndoTests : IDisposable
         Assert.Equal("tea\nrye\n", await node.RunAsync("consume back"));
     }
 
+    [Fact]
+    public async Task A_share_group_gets_the_unfinished_jobs_of_an_emptied_topic()
+    {
+        await using TestCluster cluster = await StartAsync();
+        NodeProcess node = cluster.Nodes[0];
+        await node.RunAsync("group config workers share.auto.offset.reset=earliest");
+        await node.RunAsync("produce orders", "tea\n");
+        Assert.Equal("tea\n", await node.RunAsync("consume orders --share-group workers"));
+        await node.RunAsync("produce orders", "rye\noat\n");
+
+        await node.RunAsync("topic empty orders");
+        await node.RunAsync("topic delete orders");
+        await node.RunAsync("topic restore orders --as orders");
+
+        Assert.Equal("rye\noat\n", await node.RunAsync("consume orders --share-group workers"));
+    }
+
     private Task<TestCluster> StartAsync() => TestCluster.StartAsync(1, "--set", $"chronik.remote.store={_store}");
 }

@@ -153,7 +153,8 @@ public sealed class JournalTests(JournalFixture shop) : IClassFixture<JournalFix
     [InlineData(2, "versions", "delete", "has 2 partitions")]
     public async Task A_topic_with_other_settings_fails_the_start(int partitions, string index, string policy, string expected)
     {
-        await shop.Broker.CreateTopicAsync($"{_id}-events", partitions, ("key.index", index), ("cleanup.policy", policy));
+        await shop.Broker.CreateTopicAsync(
+            $"{_id}-events", partitions, ("key.index", index), ("cleanup.policy", policy), ("retention.ms", "604800000"));
         Exception? failure = await Record.ExceptionAsync(() => JournalFixture.StartAsync(shop.Broker.BootstrapServers, _id));
         Assert.Contains(expected, MessageOf(failure));
     }

@@ -113,11 +113,13 @@ public class ShareGroupTests
         Assert.Equal((4, SharePlace.Earliest), (added.Partition.Partition, added.SinceMs));
     }
 
-    [Fact]
-    public void A_group_without_members_keeps_the_jobs_of_added_partitions()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_group_without_heartbeats_keeps_the_jobs_of_added_partitions(bool hasLeft)
     {
         Join("one");
-        Beat("one", -1, out _);
+        if (hasLeft) Beat("one", -1, out _);
         _rig.ChangeTopics(new Catalogue(("orders", 5), ("returns", 3)));
         _rig.Pass(1);
         SharePlace added = Assert.Single(Answer().Partitions);

@@ -37,14 +37,15 @@ public sealed class RestoreSettingsTests
     }
 
     [Theory]
-    [InlineData("key.index", "off", 604_800_000)]
-    [InlineData("key.index", "on", -1)]
-    [InlineData("errors.deadletterqueue.group.enable", "true", -1)]
-    public void The_old_default_retention_deletes_no_keys_and_letters_that_it_had_spared(string key, string value, long retentionMs)
+    [InlineData("604800000", "false", -1)]
+    [InlineData("9", "false", 9)]
+    [InlineData("9", "true", -1)]
+    public void The_old_retention_deletes_nothing_that_it_had_spared(string oldDefault, string takesLetters, long retentionMs)
     {
         World world = new(settings: new BrokerSettings([new("log.retention.ms", "5")]));
-        SettingsToRestore settings = new([], MetadataBackup.TopicDefaultsOf(_new.Image, _new.Context.Settings));
-        Granted(world.Do(new RestoreTopics([Topic([new(key, value)])], 1, 0) { Settings = settings }).Results.Single());
+        SettingsToRestore settings = new([], new Dictionary<string, string> { ["retention.ms"] = oldDefault });
+        TopicToRestore topic = Topic([new(DeadLetterConfigs.Consent, takesLetters)]);
+        Assert.Equal(KafkaError.None, world.Do(new RestoreTopics([topic], 1, 0) { Settings = settings }).Results.Single().Error);
         Assert.Equal(retentionMs, world.Config("t").RetentionMs);
     }
 

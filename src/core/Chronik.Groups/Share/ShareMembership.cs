@@ -102,12 +102,10 @@ internal sealed class ShareMembership(Group group, GroupTable table)
         Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now);
     }
 
-    /// <summary>
-    /// Makes the leaders of added partitions keep the group's jobs while it has no members. Otherwise, its heartbeats notice them.
-    /// </summary>
+    /// <summary>Makes the leaders of added partitions keep the group's jobs, even if no member subscribes to their topic now.</summary>
     public void AdoptAddedPartitions()
     {
-        if (!Image.Members.IsEmpty || WhyBusy is not null) return;
+        if (WhyBusy is not null) return;
         List<PartitionId> added = [];
         foreach ((TopicId topic, ArraySegment<GrantedPartition> known) in Image.Known.ByTopic())
         {

@@ -125,11 +125,10 @@ internal static class RestoreCommands
         return topic with { Configs = configs, ReplicationFactor = Math.Min(topic.ReplicationFactor, brokers) };
     }
 
-    /// <summary>True if the old retention has spared the topic's keys or open letters, which it would not as the topic's own.</summary>
+    /// <summary>True if the old retention has spared jobs, keys or open letters, which it would not as the topic's own.</summary>
     private static bool OutlastedRetention(NewTopic topic, string oldDefault) =>
-        topic.Configs.Any(config => config is { Key: DeadLetterConfigs.Consent, Value: "true" })
-        || (topic.Configs.Any(config => config is { Key: TopicConfigs.KeyIndex, Value: not "off" })
-            && oldDefault == TopicConfigs.Find(TopicConfigs.RetentionMs)!.Default);
+        oldDefault == TopicConfigs.Find(TopicConfigs.RetentionMs)!.Default
+        || topic.Configs.Any(config => config is { Key: DeadLetterConfigs.Consent, Value: "true" });
 
     /// <summary>
     /// True if the old default of remote.storage.enable must be set, to keep the topic in the backup. An old default of false is not set,

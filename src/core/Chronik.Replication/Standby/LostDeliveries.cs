@@ -10,6 +10,9 @@ namespace Chronik.Replication;
 /// </summary>
 internal static class LostDeliveries
 {
+    /// <summary>By default, a producer's timestamp may be so far ahead (message.timestamp.after.max.ms).</summary>
+    private const long ClockSkewMs = TimeSpan.MillisecondsPerHour;
+
     /// <summary>The batches by their targets, each source's in their order.</summary>
     /// <param name="idOf">Returns null for a partition that does not exist.</param>
     public static ILookup<PartitionId, byte[]> Find(
@@ -30,7 +33,12 @@ internal static class LostDeliveries
                 // A target loses only its end. So it has all batches before one that it knows, even if it has forgotten their producers.
                 List<byte[]> batches = [.. route];
                 int lastKept = batches.FindLastIndex(batch => IsKnown(known, batch));
-                lost.AddRange(batches.Skip(lastKept + 1).Select(batch => (target, batch)));
+                if (lastKept == batches.Count - 1) continue;
+
+                // A target with much later records has forgotten the producer, or was created again. Old values must not follow new ones.
+                long keptBeforeMs = NewestTimestamp(storage, target) - ClockSkewMs;
+                IEnumerable<byte[]> unknown = batches.Skip(lastKept + 1);
+                lost.AddRange(unknown.Where(one => new RecordBatchView(one).MaxTimestamp >= keptBeforeMs).Select(one => (target, one)));
             }
         }
 
@@ -98,6 +106,23 @@ internal static class LostDeliveries
         Dictionary<long, int> last = producers.Summaries().ToDictionary(one => one.ProducerId, one => one.LastSequence);
         CopiedLog.ForEachNewBatch(storage, target, recovered, (in RecordBatchView batch) => last[batch.ProducerId] = batch.LastSequence);
         return last;
+    }
+
+    private static long NewestTimestamp(NodeStorage storage, PartitionId target)
+    {
+        long newest = 0;
+        if (!storage.Recovered.TryGetValue(target, out RecoveredGroup? found)) return newest;
+        try
+        {
+            storage.ReadLog(target, log => newest = log.MaxTimestamp(log.NextOffset)?.TimestampMs ?? 0);
+        }
+        catch (StorageException damage) when (damage.IsConfirmedDamage)
+        {
+            // The WAL alone decides then, which at worst repeats a delivery.
+        }
+
+        CopiedLog.ForEachNewBatch(storage, target, found, (in RecordBatchView batch) => newest = Math.Max(newest, batch.MaxTimestamp));
+        return newest;
     }
 
     private static bool IsKnown(Dictionary<long, int> lastSequences, byte[] bytes)

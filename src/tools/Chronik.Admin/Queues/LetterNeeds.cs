@@ -18,8 +18,11 @@ internal sealed class LetterNeeds(string topic, bool hasAcls, Func<string, Topic
     public async Task RefreshAsync(KafkaCluster cluster)
     {
         LetterMarks marks = await LetterMarks.ReadAsync(cluster, topic);
+        int[] numbers = (await cluster.TopicAsync(topic)).ChoosePartitions(named: null);
+        Dictionary<int, long> arrived = await PartitionOffsets.ListAsync(cluster, topic, numbers, PartitionOffsets.End, isCommitted: false);
         foreach ((int number, long start, long end) in (await LetterRange.FromAsync(cluster, topic, Position.Start)).Parts)
         {
+            if (end < arrived.GetValueOrDefault(number)) throw new ClientException($"an open transaction hides letters in {topic}-{number}");
             string marked = marks[number].Pack();
             if (_partitions.GetValueOrDefault(number) is not { } read || read.Marks != marked || read.FirstOpen < start)
                 _partitions[number] = read = new ReadPartition(marked) { End = start };
@@ -43,7 +46,6 @@ internal sealed class LetterNeeds(string topic, bool hasAcls, Func<string, Topic
                 .Where(offset => offset >= from).Min(offset => (long?)offset);
         }
 
-        // Letters behind an open transaction are not read yet, so they count as open.
         return _partitions.GetValueOrDefault(partition.Partition) is { } own ? own.FirstOpen ?? own.End : from;
     }
 

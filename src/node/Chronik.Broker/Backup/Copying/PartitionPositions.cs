@@ -8,14 +8,16 @@ using Chronik.Replication;
 namespace Chronik.Broker.Backup;
 
 /// <summary>How far the share groups and the schedule of a partition have come. Two values are cheap to compare.</summary>
-internal readonly record struct PartitionPositions(ShareStates Shares, bool HasCopy, ScheduleCursor? Cursor)
+/// <param name="DroppedTo">The log's start if a group that has dropped records stands there; otherwise null.</param>
+internal readonly record struct PartitionPositions(ShareStates Shares, bool HasCopy, ScheduleCursor? Cursor, KafkaOffset? DroppedTo)
 {
     public bool IsEmpty => Shares.Groups.IsEmpty && Cursor is null;
 
     public static PartitionPositions Of(NodeContext node, PartitionId id, PartitionView view)
     {
         bool hasCopy = view.Config.IsCopied || !view.Remote.Listed.IsEmpty;
-        return new(view.Shares, hasCopy, hasCopy ? CursorOf(node, id, view) : null);
+        bool hasDropped = view.Shares.Groups.Values.Any(state => state.Dropped.Count > 0 && state.Start == view.LogStartOffset);
+        return new(view.Shares, hasCopy, hasCopy ? CursorOf(node, id, view) : null, hasDropped ? view.LogStartOffset : null);
     }
 
     /// <summary>
@@ -33,9 +35,12 @@ internal readonly record struct PartitionPositions(ShareStates Shares, bool HasC
     {
         // A partition without a copy comes back empty. Its groups must still get the first new record.
         SortedDictionary<string, long> starts = new(StringComparer.Ordinal);
-        foreach ((string group, ShareState state) in Shares.Groups) starts[group] = HasCopy ? state.Start.Value : 0;
+        foreach ((string group, ShareState state) in Shares.Groups) starts[group] = HasCopy ? StartOf(state) : 0;
         return new StoredPositions { ShareStarts = starts.Count > 0 ? starts : null, Schedule = Describe(Cursor) };
     }
+
+    /// <summary>A deletion moves a group past its unfinished jobs. An undo brings these back, so the group must begin with them.</summary>
+    private long StartOf(ShareState state) => Math.Max(0, state.Start.Value - (state.Start == DroppedTo ? state.Dropped.Count : 0));
 
     private static StoredCursor? Describe(ScheduleCursor? cursor) => cursor is null
         ? null

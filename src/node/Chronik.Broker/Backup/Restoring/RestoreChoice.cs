@@ -25,7 +25,7 @@ internal static class RestoreChoice
         if (topics.Exists(topic => KeptRecords(topic) > 0))
         {
             string risk = ahead.Count == 0 ? "" : $": compacted topics keep {Count(ahead, KeptRecords)} from after the point";
-            outcomes.Add($"--point cuts {Count(torn, CutRecords)}, but a program with its position in a topic may skip work{risk}");
+            outcomes.Add($"--point cuts {Count(torn, CutRecords)}, but a program that stores its own position may skip work{risk}");
         }
 
         if (torn.Count > 0) outcomes.Add("--latest cuts nothing, but transactions may come back in part, and groups may skip work");
