@@ -176,7 +176,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
 
     private void KeepLetters()
     {
-        if (_deadLetterTopic is { } letters) _cluster.Subscriptions.KeepLetters(_cluster.Dialer, letters, line => _log.Warning("{0}", line));
+        if (_deadLetterTopic is { } topic) _cluster.Subscriptions.KeepLetters(_cluster.Dialer, topic, line => _log.Warning("{0}", line));
     }
 
     private void FinishRecord()

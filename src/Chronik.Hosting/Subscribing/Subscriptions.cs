@@ -22,7 +22,7 @@ internal sealed class Subscriptions : ShutdownList
 
     public string NextSourcePath() => $"/source/{Interlocked.Increment(ref _sources)}";
 
-    /// <summary>Tells the brokers, in the background, that a topic has dead letters. A later call repeats a check that has failed.</summary>
+    /// <summary>Tells the brokers, in the background, that a topic has dead letters. A later call repeats a failed check.</summary>
     public void KeepLetters(IDialer dialer, string topic, Action<string> warn)
     {
         if (_letterTopics.TryGetValue(topic, out (Task Check, Deadline Next) last) && !last.Check.IsFaulted && !last.Next.HasPassed) return;

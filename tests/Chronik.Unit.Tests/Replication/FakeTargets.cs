@@ -27,6 +27,7 @@ internal sealed class FakeTargets : IDeliveryTargets
     /// <summary>For each search for the records that open letters need: its answer, which the test gives.</summary>
     public List<Action<NeededByLetters>> Surveys { get; } = [];
 
-    public void FindNeeded(IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from, Action<NeededByLetters> answer) =>
+    public void FindNeeded(
+        IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from, Action<NeededByLetters> answer) =>
         Surveys.Add(answer);
 }

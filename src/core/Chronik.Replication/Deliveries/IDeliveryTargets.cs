@@ -40,6 +40,7 @@ internal sealed class NoDeliveryTargets : IDeliveryTargets
 
     public bool MayCopy(DeadLetterConfig letters, string source) => false;
 
-    public void FindNeeded(IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from, Action<NeededByLetters> answer) =>
+    public void FindNeeded(
+        IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from, Action<NeededByLetters> answer) =>
         answer(new([]));
 }

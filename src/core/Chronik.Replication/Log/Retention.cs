@@ -11,8 +11,8 @@ namespace Chronik.Replication;
 /// It gives null if the disk cannot be read; then nothing is deleted.
 /// </remarks>
 internal sealed class Retention(
-    GroupContext group, Leadership leadership, StateMachine machine, Purgatory purgatory, RemoteStorage remote, ReplicaStatistics statistics,
-    IStepper raft)
+    GroupContext group, Leadership leadership, StateMachine machine, Purgatory purgatory, RemoteStorage remote,
+    ReplicaStatistics statistics, IStepper raft)
 {
     private const int GapReadBytes = 4 << 10;
 

@@ -22,7 +22,7 @@ internal sealed class LetterNeeds(string topic, bool hasAcls, Func<string, Topic
         Dictionary<int, long> arrived = await PartitionOffsets.ListAsync(cluster, topic, numbers, PartitionOffsets.End, isCommitted: false);
         foreach ((int number, long start, long end) in (await LetterRange.FromAsync(cluster, topic, Position.Start)).Parts)
         {
-            if (end < arrived.GetValueOrDefault(number)) throw new ClientException($"an open transaction hides letters in {topic}-{number}");
+            if (end < arrived.GetValueOrDefault(number)) throw new ClientException($"an open transaction hides letters in {topic}");
             string marked = marks[number].Pack();
             if (_partitions.GetValueOrDefault(number) is not { } read || read.Marks != marked || read.FirstOpen < start)
                 _partitions[number] = read = new ReadPartition(marked) { End = start };

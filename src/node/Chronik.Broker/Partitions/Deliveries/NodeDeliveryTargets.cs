@@ -32,6 +32,7 @@ internal sealed class NodeDeliveryTargets(NodeContext node) : IDeliveryTargets
         return LetterAuthor.MayRead(authorizer, node.Metadata.LastRead.Image.Security.Acls, author, source);
     }
 
-    public void FindNeeded(IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from, Action<NeededByLetters> answer) =>
+    public void FindNeeded(
+        IReadOnlyList<string> letterTopics, TopicPartition partition, KafkaOffset from, Action<NeededByLetters> answer) =>
         node.FindNeededByLetters(letterTopics, partition, from, answer);
 }
