@@ -18,7 +18,7 @@ public sealed class RestoredStateTests
     {
         await using (NodeFixture old = await StartWithAsync(Quick(_store)))
         {
-            await old.CreateAsync("local");
+            await old.CreateAsync("local", 1, Excluded);
             await FillAsync(old, records: 1);
         }
 

@@ -87,10 +87,9 @@ public class GroupCoordinatorActorTests
         await using NodeFixture node = await StartAsync();
         Partition orders = await node.CreateAsync("orders");
         Assert.Equal(KafkaError.None, await CommitAsync(node, 42, orders.Id.Topic));
+        Assert.Equal(42, await FetchAsync(node));
         await node.Node.SubmitAsync(new DeleteTopics([new(null, orders.Id.Topic)]), Eventually.Timeout);
-        DeleteGroupsRequest delete = new() { GroupsNames = ["g"] };
-        Assert.Equal(KafkaError.None, (KafkaError)(await AskAsync<DeleteGroupsResponse>(node, delete, 2)).Results.Single().ErrorCode);
-        Assert.Equal(-1, await FetchAsync(node));
+        await Eventually.GetAsync(() => FetchAsync(node), offset => offset == -1);
     }
 
     [Fact]
