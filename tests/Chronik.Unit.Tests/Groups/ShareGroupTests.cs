@@ -126,6 +126,24 @@ public class ShareGroupTests
         Assert.Equal((4, SharePlace.Earliest), (added.Partition.Partition, added.SinceMs));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Partitions_that_are_added_during_an_admin_request_are_adopted_unless_it_deletes_their_topic(bool deletes)
+    {
+        Join("one");
+        Beat("one", -1, out _);
+        _rig.Ask(
+            deletes
+                ? new DeleteShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "orders" }] }
+                : new AlterShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "orders", Partitions = [new()] }] },
+            0);
+        _rig.ChangeTopics(new Catalogue(("orders", 5), ("returns", 3)));
+        Assert.Equal(deletes ? ShareOrderKind.Delete : ShareOrderKind.Reset, Answer().Kind);
+        _rig.Pass(1);
+        Assert.Equal(deletes ? [] : [4], _rig.Orders.SelectMany(order => order.Partitions).Select(place => place.Partition.Partition));
+    }
+
     [Fact]
     public void Added_partitions_begin_at_their_start_also_when_their_leaders_answer_late()
     {

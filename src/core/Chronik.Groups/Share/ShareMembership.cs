@@ -68,6 +68,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
         {
             _hasAdminRequest = false;
             answered(answers);
+            if (!Group.IsDead) AdoptAddedPartitions();
         });
     }
 
@@ -105,17 +106,8 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     /// <summary>Makes the leaders of added partitions keep the group's jobs, even if no member subscribes to their topic now.</summary>
     public void AdoptAddedPartitions()
     {
-        if (WhyBusy is not null) return;
-        List<PartitionId> added = [];
-        foreach ((TopicId topic, ArraySegment<GrantedPartition> known) in Image.Known.ByTopic())
-        {
-            for (int i = known[^1].Id.Partition + 1; i < Table.Topics!.FindTopic(topic)?.PartitionCount; i++)
-                added.Add(new PartitionId(topic, i));
-        }
-
-        if (added.Count == 0) return;
-        PartitionsAdded change = new(PartitionSet.From(added, ShareGroup.FromStart));
-        Take(new GroupInput(Call: null, Request: null, TimerKey: default, change));
+        if (WhyBusy is not null || ShareStep.AddedPartitions(Image, Table.Topics!).Count == 0) return;
+        Take(new GroupInput(Call: null, Request: null, TimerKey: default, new PartitionsAdded()));
     }
 
     public override void Take(GroupInput input)

@@ -5,8 +5,8 @@ namespace Chronik.Groups;
 /// <summary>Partitions of which leaders have begun or ended to deliver records to a share group.</summary>
 internal sealed record SharesChanged(PartitionSet Initialized, PartitionSet Ended);
 
-/// <summary>Partitions that were added to the topics of a share group.</summary>
-internal sealed record PartitionsAdded(PartitionSet Partitions);
+/// <summary>Partitions were added to the topics of a share group.</summary>
+internal sealed record PartitionsAdded;
 
 /// <summary>Sets of partitions in the form of ShareGroupHeartbeat and ShareGroupDescribe.</summary>
 internal static class ShareMessages

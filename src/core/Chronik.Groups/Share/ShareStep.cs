@@ -16,6 +16,18 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
     /// <summary>True when no member has partitions yet, so that the next assignment need not wait.</summary>
     protected override bool IsIdle => base.IsIdle || Before.Initialized.Count == 0;
 
+    /// <summary>The partitions that follow the last known one of their topic. The group must not miss their first records.</summary>
+    public static PartitionSet AddedPartitions(ShareGroup image, ITopicCatalogue topics)
+    {
+        List<PartitionId> added = [];
+        foreach ((TopicId topic, ArraySegment<GrantedPartition> known) in image.Known.ByTopic())
+        {
+            for (int i = known[^1].Id.Partition + 1; i < topics.FindTopic(topic)?.PartitionCount; i++) added.Add(new PartitionId(topic, i));
+        }
+
+        return PartitionSet.From(added, ShareGroup.FromStart);
+    }
+
     protected override bool HasWork(ShareGroup image) => image.Initialized.Count > 0;
 
     protected override GroupAnswer? Admit(GroupInput input)
@@ -70,7 +82,8 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
     protected override void ApplyEvent(GroupInput input)
     {
         if (input.Result is SharesChanged change) ApplyEvent(change);
-        else if (input.Result is PartitionsAdded added) ApplyEvent(added);
+        else if (input.Result is PartitionsAdded)
+            Image = Image with { Initializing = Image.Initializing.Union(AddedPartitions(Image, Topics)) };
         else base.ApplyEvent(input);
     }
 
@@ -84,9 +97,6 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
         };
         MustRebalance |= !Image.Members.IsEmpty;
     }
-
-    private void ApplyEvent(PartitionsAdded added) =>
-        Image = Image with { Initializing = Image.Initializing.Union(added.Partitions.Except(Image.Known)) };
 
     protected override void UpdateGroupEpoch()
     {
