@@ -203,7 +203,20 @@ public sealed class OnCallTests(Browser browser, ITestOutputHelper output) : IAs
         };
         using IConsumer<Ignore, Ignore> member = new ConsumerBuilder<Ignore, Ignore>(config).SetLogHandler((_, _) => { }).Build();
         member.Subscribe(topic);
-        while (!until(member)) member.Consume(100);
+        while (!until(member))
+        {
+            try
+            {
+                member.Consume(100);
+            }
+            catch (ConsumeException moved) when (moved.Error.Code == ErrorCode.NotCoordinatorForGroup)
+            {
+                // librdkafka does not ask the new coordinator for its offsets (docs/troubleshooting.md).
+                member.Unsubscribe();
+                member.Subscribe(topic);
+            }
+        }
+
         member.Close();
     }
 }
