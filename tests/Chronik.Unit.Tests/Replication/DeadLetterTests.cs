@@ -1,4 +1,5 @@
 using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Replication.Tests;
 
@@ -71,6 +72,21 @@ public sealed class DeadLetterTests : DeliveryRig
         Pass(1);
         Delivery move = TakeDelivery();
         Assert.Equal(("other", "bad"), (move.Target.Topic, Assert.Single(ValuesOf(move))));
+    }
+
+    [Fact]
+    public void A_letter_that_was_refused_for_hours_arrives_with_the_present_time_and_its_first_sequence()
+    {
+        Reject();
+        Delivery refused = TakeDelivery();
+        _replica.DeliverySent(refused, KafkaError.NotEnoughReplicas, null);
+        Pass(2 * 3600);
+
+        RecordBatchView first = new(refused.Batch), later = new(TakeDelivery().Batch);
+
+        Assert.InRange(later.BaseTimestamp - first.BaseTimestamp, 7_200_000, 7_300_000);
+        Assert.Equal(
+            (later.BaseTimestamp, first.ProducerId, first.BaseSequence), (later.MaxTimestamp, later.ProducerId, later.BaseSequence));
     }
 
     [Fact]

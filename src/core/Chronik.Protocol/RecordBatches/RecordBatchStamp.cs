@@ -33,6 +33,13 @@ internal static class RecordBatchStamp
         RenewCrc(batch);
     }
 
+    /// <summary>For a batch whose records all have the same time: gives them another one.</summary>
+    internal static void SetTimestamp(Span<byte> batch, long timestamp)
+    {
+        BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchView.BaseTimestampAt..], timestamp);
+        SetMaxTimestamp(batch, timestamp);
+    }
+
     internal static void RenewCrc(Span<byte> batch) =>
         BinaryPrimitives.WriteUInt32BigEndian(batch[RecordBatchView.CrcAt..], new RecordBatchView(batch).ComputeCrc());
 

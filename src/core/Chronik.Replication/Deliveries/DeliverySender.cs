@@ -22,6 +22,9 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
 {
     public const long FirstProducerId = 1L << 62; // Far above the ids of clients, which the controller counts from 0.
 
+    /// <summary>A delivery that has waited longer gets the present time, which retention and a take-over rely on.</summary>
+    public const long AgeMaxMs = 10 * TimeSpan.MillisecondsPerMinute;
+
     private const string NoRoom = "the disk is full: moves may use 3/8 of its reserve (chronik.storage.reserve-bytes)";
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
@@ -147,6 +150,13 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         return _open with { Batch = batch };
     }
 
+    private Delivery WithPresentTime()
+    {
+        byte[] batch = [.. _open!.Batch];
+        RecordBatchStamp.SetTimestamp(batch, group.Node.NowMs);
+        return _open with { Batch = batch };
+    }
+
     /// <summary>Each leader uses its own producer id, so the target never mistakes a new batch for a duplicate.</summary>
     private long NewProducerId()
     {
@@ -173,7 +183,9 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         if (!ReferenceEquals(rest, _open)) return ReplaceOpen(rest);
         TopicConfig? targetConfig = source.Find(_open!.Target.Topic).Config;
         string? obstacle = targetConfig is null ? null : source.FindObstacle(targetConfig);
-        return obstacle is null ? Send() : Fail(obstacle);
+        if ((obstacle ?? source.Find(_open.Target.Topic).Problem) is { } problem) return Fail(problem);
+        bool isOld = group.Node.NowMs - new RecordBatchView(_open.Batch).MaxTimestamp > AgeMaxMs;
+        return isOld && group.Node.Storage.HasRoomToDeliver ? ReplaceOpen(WithPresentTime()) : Send();
     }
 
     /// <summary>

@@ -36,7 +36,7 @@ internal static class LostDeliveries
                 if (lastKept == batches.Count - 1) continue;
 
                 // A target with much later records has forgotten the producer, or was created again. Old values must not follow new ones.
-                long keptBeforeMs = NewestTimestamp(storage, target) - ClockSkewMs;
+                long keptBeforeMs = NewestTimestamp(storage, target) - ClockSkewMs - DeliverySender.AgeMaxMs;
                 IEnumerable<byte[]> unknown = batches.Skip(lastKept + 1);
                 lost.AddRange(unknown.Where(one => new RecordBatchView(one).MaxTimestamp >= keptBeforeMs).Select(one => (target, one)));
             }
