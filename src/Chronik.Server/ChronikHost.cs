@@ -83,6 +83,7 @@ public sealed class ChronikHost : IAsyncDisposable
         _disk = new WatchedDisk(parts.Disk, watch);
         _stop = new HostStop(_log, watch);
         _endpoints = new NodeEndpoints(options);
+        _endpoints.RequireProtected();
         _ports = new HostPorts(_options, maxFrameBytes, logs, files, _clients);
         AuditLog audit = new(logs.CreateLogger(AuditLog.Category), parts.Time);
         _http = new HostHttp(this, options, _endpoints, audit, _log, _ports.App.Services);
@@ -281,7 +282,7 @@ public sealed class ChronikHost : IAsyncDisposable
             string? expiry = Certificates.Select(certificate => certificate.Remark).FirstOrDefault(remark => remark is not null);
             if (expiry is not null) return new(expiry);
             bool admitsAnyNode = _endpoints.Nodes is { NeedsProof: false, Warning: not null };
-            if (admitsAnyNode) return new($"anybody can join as a node: {NodeEndpoints.NodesAdvice}");
+            if (admitsAnyNode) return new($"anybody can join as a node: {_endpoints.NodesAdvice}");
             return _node?.Fitness.Problem is { } demotion ? new(demotion) : null; // Last, as it may last long, and must hide nothing.
         }
     }
@@ -367,6 +368,7 @@ public sealed class ChronikHost : IAsyncDisposable
             GroupLimits = _options.Groups,
             ElectionTimeout = _options.ElectionTimeout,
             Balances = _options.Balances,
+            ServesSavedMetadata = _options.Gateway.Access.Mode != AccessMode.On && !_options.Kafka.Any(port => port.Info.HasLogin),
             FirstUsers = () =>
             [
                 .. FirstAdmin.Credentials(_options.AdminPasswordFile),

@@ -78,6 +78,7 @@ internal static class CommandLine
         }
 
         NodeEndpoints endpoints = new(options);
+        endpoints.RequireProtected();
         text = string.Join(Environment.NewLine, [text, .. endpoints.Table, .. endpoints.Warnings.Select(line => $"warning: {line}")]);
         return null;
     }

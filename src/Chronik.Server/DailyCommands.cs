@@ -1,4 +1,6 @@
+using Chronik.Broker.Transport;
 using Chronik.Cli;
+using Chronik.Server.Endpoints;
 
 namespace Chronik.Server;
 
@@ -19,11 +21,27 @@ internal static class DailyCommands
     {
         if (args[0] == LocalCommand.Name)
         {
-            LocalCommand local = new(Console.Out, Console.Error, new ProfileStore(Environment.GetEnvironmentVariable));
+            LocalCommand local = new(Console.Out, Console.Error, new ProfileStore(Environment.GetEnvironmentVariable))
+            {
+                NeedsSecret = NeedsSecret,
+            };
             return local.RunAsync(args[1..]).GetAwaiter().GetResult();
         }
 
         using Terminal terminal = Terminal.OfProcess();
         return CommandTree.RunAsync(args, terminal).GetAwaiter().GetResult();
+    }
+
+    /// <summary>True if a node's options protect its Kafka listeners, and say nothing about its port for nodes.</summary>
+    private static bool NeedsSecret(string[] options)
+    {
+        try
+        {
+            return CommandLine.Parse(options, out _) is { Cluster.TlsMode: PeerTlsMode.Off } node && new NodeEndpoints(node).IsKafkaSecured;
+        }
+        catch (ChronikStartException)
+        {
+            return false; // The node reports the mistake.
+        }
     }
 }

@@ -35,6 +35,9 @@ public sealed record ChronikOptions
     /// <summary>Further names under which the HTTP port answers. Key: <c>chronik.http-hosts</c>.</summary>
     public IReadOnlyList<string> HttpHosts { get; init; } = [];
 
+    /// <summary>The endpoints that may ask for less than the Kafka listeners. Key: <c>chronik.insecure-endpoints</c>.</summary>
+    internal IReadOnlyList<string> InsecureEndpoints { get; init; } = [];
+
     /// <summary>The limits of the console's searches. Section: <c>chronik.console</c>.</summary>
     internal SearchLimits Searches { get; init; } = SearchLimits.Default;
 

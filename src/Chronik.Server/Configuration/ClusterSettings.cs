@@ -32,6 +32,9 @@ public sealed record ClusterSettings
     /// <summary>When nodes use TLS with each other. Key: <c>chronik.cluster.tls</c>.</summary>
     public PeerTlsMode TlsMode { get; init; }
 
+    /// <summary>The file with the nodes' shared secret; null if they use certificates, or no TLS.</summary>
+    internal string? SecretFile { get; init; }
+
     /// <summary>The settings of the actor system that follow from these. The user's own settings override them.</summary>
     /// <param name="frameBytes">The size of the largest message between nodes.</param>
     internal Config ToHocon(long frameBytes)

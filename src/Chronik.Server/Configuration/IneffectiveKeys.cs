@@ -113,8 +113,11 @@ internal sealed class IneffectiveKeys(ConfigurationLayers layers, ChronikOptions
 
     private void WarnOfOtherKeys()
     {
-        if (options.Cluster is null && layers.Get(ClusterSettings.TlsKey).Text != "off")
-            layers.Warnings.NoEffect(ClusterSettings.TlsKey, "a single node has no port for other nodes");
+        const string Alone = "a single node has no port for other nodes";
+        if (options.Cluster is null && layers.Get(ClusterSettings.TlsKey).Text is not ("off" or ""))
+            layers.Warnings.NoEffect(ClusterSettings.TlsKey, Alone);
+        if (options.Cluster?.SecretFile is null && layers.Get(ClusterSecret.Key).Text.Length > 0)
+            layers.Warnings.NoEffect(ClusterSecret.Key, options.Cluster is null ? Alone : $"{ClusterSettings.TlsKey} is off");
         if (layers.Akka.HasPath(AkkaTlsSection)) layers.Warnings.NoEffect(AkkaTlsSection, $"nodes follow {ClusterSettings.TlsKey}");
         bool takesPasswords = options.Gateway.Access.Mode != AccessMode.Off || options.Kafka.Any(listener => listener.Info.HasLogin);
         if (options.AdminPasswordFile is not null && !takesPasswords)

@@ -13,6 +13,7 @@ using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Replication;
 using Chronik.Server.Configuration.Hocon;
+using Chronik.Server.Endpoints;
 using Chronik.Server.Hosting;
 using Chronik.Storage;
 using Chronik.WebConsole;
@@ -67,9 +68,10 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             Http = Http("chronik.http", tls, logins),
             Registry = HasRegistry ? Http(RegistryKey, tls, logins) : null,
             HttpHosts = HttpHosts(),
+            InsecureEndpoints = InsecureEndpoints(),
             Searches = new SearchLimits(
                 Int(SearchLimits.AtOnceKey, 1, 1000), Size(SearchLimits.BytesKey, MiB), Duration(SearchLimits.TimeKey)),
-            AdminPasswordFile = AdminPasswordFile(),
+            AdminPasswordFile = FileOf(FirstAdmin.Key),
             LogLevel = LevelOfLog(),
             LogsJson = LogsJson(),
             Gateway = new GatewaySettings
@@ -127,16 +129,16 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         };
     }
 
-    private string? AdminPasswordFile()
+    private string? FileOf(string key)
     {
-        string file = Text(FirstAdmin.Key);
+        string file = Text(key);
         try
         {
             return file.Length == 0 ? null : UserPath.Full(file);
         }
         catch (Exception e) when (e is FormatException or ArgumentException or PathTooLongException)
         {
-            throw new ChronikStartException($"{FirstAdmin.Key} = {file}: {e.Message}", e);
+            throw new ChronikStartException($"{key} = {file}: {e.Message}", e);
         }
     }
 
@@ -222,6 +224,12 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     {
         PeerTlsMode mode = ClusterTls();
         if (cluster is null || mode == PeerTlsMode.Off) return cluster;
+        if (FileOf(ClusterSecret.Key) is { } file)
+        {
+            NodeCertificates.ReadSecret(file).Dispose(); // Finds a mistake before the node starts.
+            return cluster with { TlsMode = mode, SecretFile = file };
+        }
+
         TlsSettings settings = tls.ReadForNodes(interBroker, $"{ClusterSettings.TlsKey} = {Text(ClusterSettings.TlsKey)}");
         return cluster with { TlsMode = mode, Listener = cluster.Listener with { Tls = settings } };
     }
@@ -233,6 +241,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
                 $"{ClusterSettings.SslKey} has no effect: set {ClusterSettings.TlsKey} (docs/operate/security.md)");
         return Text(ClusterSettings.TlsKey) switch
         {
+            "" => Text(ClusterSecret.Key).Length > 0 ? PeerTlsMode.Require : PeerTlsMode.Off,
             "off" => PeerTlsMode.Off,
             "accept" => PeerTlsMode.Accept,
             "send" => PeerTlsMode.Send,
@@ -378,6 +387,13 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         return names.TrueForAll(name => Uri.CheckHostName(name) != UriHostNameType.Unknown)
             ? [.. names.Select(name => name!)]
             : throw Wrong(Key, "must be a list of names without http:// and without port");
+    }
+
+    private List<string> InsecureEndpoints()
+    {
+        const string Key = NodeEndpoints.InsecureKey;
+        const string Form = "must be a list of names, such as [PLAINTEXT, nodes]";
+        return [.. (layers.Get(Key).Value.List ?? throw Wrong(Key, Form)).Select(name => name.Text ?? throw Wrong(Key, Form))];
     }
 
     private LogLevel LevelOfLog()

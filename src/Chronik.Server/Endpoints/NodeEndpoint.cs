@@ -14,6 +14,7 @@ internal sealed record NodeEndpoint(string Name, Listener Port, string? Proof, b
     public bool IsLocal { get; init; } = IPAddress.IsLoopback(Port.Endpoint.Address);
 
     /// <summary>Why it is weaker than the Kafka listeners beside it, and which key to set; null if it is not.</summary>
+    /// <remarks>The node does not start with it, except on the way to a secure cluster.</remarks>
     public string? Warning { get; init; }
 
     public bool NeedsProof => Proof is not null;

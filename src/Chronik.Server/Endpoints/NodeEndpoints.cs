@@ -8,22 +8,28 @@ namespace Chronik.Server.Endpoints;
 
 /// <summary>Every endpoint of a node: each Kafka listener, the HTTP port, the schema registry, and the port for nodes.</summary>
 /// <remarks>
-/// An endpoint that other machines reach gets a warning if it is less protected than one of the Kafka listeners; its weakness is the text
-/// that says how. A proof is the login or certificate that a caller must show. A local endpoint serves only this machine.
+/// An endpoint that other machines reach must be protected as well as the Kafka listeners; its weakness is the text that says how it is
+/// not. A proof is the login or certificate that a caller must show. A local endpoint serves only this machine.
 /// </remarks>
 internal sealed class NodeEndpoints
 {
-    /// <summary>The advice for an open port for nodes. Neither logins nor ACLs apply to a program that gets in there.</summary>
-    public const string NodesAdvice = $"set {ClusterSettings.TlsKey} = require";
+    public const string InsecureKey = "chronik.insecure-endpoints";
 
     private const string ListenersKey = "chronik.kafka.listeners";
+    private const string NodesName = "nodes";
+    private const string RegistryName = "registry";
 
     private readonly NodeEndpoint? _authenticating; // The first Kafka listener that authenticates its clients.
     private readonly NodeEndpoint? _encrypted; // The first Kafka listener with TLS.
     private readonly bool _isKafkaLocal;
     private readonly bool _checksAcls;
     private readonly string _interBroker;
+    private readonly HashSet<string> _insecure;
+    private readonly OperatorLogin _operatorLogin;
+    private readonly PeerTlsMode _nodesTls;
+    private readonly bool _areClientsMoving; // True while a running cluster is being secured, and clients leave its open listener.
 
+    /// <exception cref="ChronikStartException">chronik.insecure-endpoints has an unknown name.</exception>
     public NodeEndpoints(ChronikOptions options)
     {
         NodeEndpoint[] kafka = [.. options.Kafka.Select(OfKafka)];
@@ -32,8 +38,13 @@ internal sealed class NodeEndpoints
         _isKafkaLocal = Array.TrueForAll(kafka, endpoint => endpoint.IsLocal);
         _checksAcls = options.Gateway.Access.Mode == AccessMode.On;
         _interBroker = options.Gateway.InterBrokerListener;
+        _insecure = InsecureOf(options);
+        _operatorLogin = OperatorLoginOf(options, kafka);
+        _nodesTls = options.Cluster?.TlsMode ?? PeerTlsMode.Off;
+        _areClientsMoving = options.Gateway.Access.Mode == AccessMode.Log
+            && Array.Exists(kafka, endpoint => endpoint is { NeedsProof: false, IsLocal: false });
         Kafka = [.. kafka.Select(endpoint => WithWarning(endpoint, KafkaWeakness))];
-        Http = WithWarning(OfHttp(options.Http), HttpWeakness);
+        Http = WithWarning(OfHttp(options), HttpWeakness);
         Nodes = options.Cluster is { } cluster ? WithWarning(OfNodes(cluster), NodesWeakness) : null;
         Registry = options.Registry is { } registry ? WithWarning(OfRegistry(registry), MissingHttps) : null;
         All = [.. Kafka, Http, .. new[] { Registry, Nodes }.OfType<NodeEndpoint>()];
@@ -50,6 +61,9 @@ internal sealed class NodeEndpoints
 
     public IReadOnlyList<NodeEndpoint> All { get; }
 
+    /// <summary>True if Kafka's clients meet logins, TLS or ACLs.</summary>
+    public bool IsKafkaSecured => _authenticating is not null || _encrypted is not null || _checksAcls;
+
     /// <summary>The table, a line for each endpoint. It is empty for a node that is all on loopback and has no security.</summary>
     public IEnumerable<string> Table => All.All(endpoint => endpoint is { IsLocal: true, NeedsProof: false, IsEncrypted: false })
         ? []
@@ -57,19 +71,51 @@ internal sealed class NodeEndpoints
 
     public IEnumerable<string> Warnings => All.Select(endpoint => endpoint.Warning).OfType<string>();
 
+    /// <summary>The cure for an open port for nodes. Neither logins nor ACLs apply to a program that gets in there.</summary>
+    public string NodesAdvice => _nodesTls switch
+    {
+        PeerTlsMode.Off => $"set {ClusterSecret.Key} to a file that all nodes share, made with `openssl rand -hex 32` "
+            + $"(in a running cluster first with {ClusterSettings.TlsKey} = accept, then send, then require)",
+        PeerTlsMode.Accept => $"set {ClusterSettings.TlsKey} = send when all nodes accept TLS, and then require",
+        _ => $"set {ClusterSettings.TlsKey} = require when all nodes send with TLS",
+    };
+
     /// <summary>Decides from the same table whether a Kafka listener would serve a caller of the HTTP port.</summary>
     public HttpAccessPolicy HttpPolicy => PolicyOf(Http);
 
     public HttpAccessPolicy PolicyOf(NodeEndpoint http) =>
-        new(SecurityOf(http), [.. Kafka.Select(SecurityOf)], ReferenceEquals(http, Registry) ? "chronik.registry" : "chronik.http");
+        new(SecurityOf(http), [.. Kafka.Select(SecurityOf)], ReferenceEquals(http, Registry) ? "chronik.registry" : "chronik.http")
+        {
+            OperatorLogin = _operatorLogin,
+        };
+
+    /// <summary>Refuses weak endpoints, except those that a running cluster has on its way to security.</summary>
+    /// <exception cref="ChronikStartException">An endpoint is weaker than the Kafka listeners.</exception>
+    public void RequireProtected()
+    {
+        if (_areClientsMoving) return;
+        bool areNodesMoving = _nodesTls is PeerTlsMode.Accept or PeerTlsMode.Send;
+        NodeEndpoint[] weak = [.. All.Where(one => one.Warning is not null && !(areNodesMoving && ReferenceEquals(one, Nodes)))];
+        if (weak.Length == 0) return;
+        string names = string.Join(", ", _insecure.Union(weak.Select(endpoint => endpoint.Name)));
+        throw new ChronikStartException(
+            $"{string.Join("; ", weak.Select(endpoint => endpoint.Warning))}. If your network protects "
+            + $"{(weak.Length == 1 ? "it" : "them")}, set {InsecureKey} = [{names}] instead (docs/operate/security.md#endpoints)");
+    }
+
+    private static HashSet<string> InsecureOf(ChronikOptions options)
+    {
+        string[] known = [.. options.Kafka.Select(port => port.Info.Name).Distinct(), TlsReader.HttpName, RegistryName, NodesName];
+        return [.. options.InsecureEndpoints.Select(Find)];
+
+        // The manual has a listener NODES beside the port for nodes, so the exact spelling wins.
+        string Find(string name) => Array.Find(known, one => one == name)
+            ?? Array.Find(known, one => one.Equals(name, StringComparison.OrdinalIgnoreCase))
+            ?? throw new ChronikStartException($"{InsecureKey} names {name}, which is none of {string.Join(", ", known)}");
+    }
 
     private static ListenerSecurity SecurityOf(NodeEndpoint endpoint) =>
         new(endpoint.Port.Endpoint.Address, endpoint.Port.Info, endpoint.Port.Tls, endpoint.NeedsProof);
-
-    private static NodeEndpoint WithWarning(NodeEndpoint endpoint, Func<NodeEndpoint, string?> weaknessOf) =>
-        !endpoint.IsLocal && weaknessOf(endpoint) is { } weakness
-            ? endpoint with { Warning = $"the endpoint {endpoint.Name} at {endpoint.Port.Text} {weakness}" }
-            : endpoint;
 
     private static NodeEndpoint OfKafka(Listener port)
     {
@@ -81,7 +127,8 @@ internal sealed class NodeEndpoints
     private static NodeEndpoint OfNodes(ClusterSettings cluster)
     {
         bool requires = cluster.TlsMode == PeerTlsMode.Require;
-        return new NodeEndpoint("nodes", cluster.Listener, requires ? $"nodes with {CertificateFor(cluster.Listener)}" : null, requires);
+        string? proof = cluster.SecretFile is null ? CertificateFor(cluster.Listener) : "the cluster's secret";
+        return new NodeEndpoint(NodesName, cluster.Listener, requires ? $"nodes with {proof}" : null, requires);
     }
 
     private static string? CertificateFor(Listener port) =>
@@ -93,21 +140,47 @@ internal sealed class NodeEndpoints
     private static bool AdmitsAllCertificatesOf(NodeEndpoint kafka, NodeEndpoint http) =>
         SharesAuthority(kafka, http) && kafka.NeedsProof && kafka.Port.Info is { HasLogin: false, Names: null };
 
-    private NodeEndpoint OfHttp(Listener port)
-    {
-        string login = port.Tls is { Clients: ClientCertificates.Requested } ? "a password or a certificate" : "a password";
-        string? proof = CertificateFor(port) ?? (_checksAcls && _authenticating is not null ? login : null);
-        NodeEndpoint http = new(TlsReader.HttpName, port, proof is null ? null : $"callers with {proof}", port.Tls is not null);
+    /// <summary>True if a caller of the HTTP port can show what one of the Kafka listeners asks for.</summary>
+    private static bool CanLogIn(ChronikOptions options) => options.Kafka.Any(kafka => kafka.Info.HasLogin
+        ? HttpAccessPolicy.HasPasswords(kafka.Info)
+        : kafka.Tls is { Clients: not ClientCertificates.None } && options.Http.Tls is { Clients: not ClientCertificates.None });
 
-        // With ACLs and without TLS, the port counts as local, whatever address it listens on.
-        return _checksAcls && !http.IsEncrypted ? http with { IsLocal = true } : http;
+    private NodeEndpoint WithWarning(NodeEndpoint endpoint, Func<NodeEndpoint, string?> weaknessOf) =>
+        !endpoint.IsLocal && !_insecure.Contains(endpoint.Name) && weaknessOf(endpoint) is { } weakness
+            ? endpoint with { Warning = $"the endpoint {endpoint.Name} at {endpoint.Port.Text} {weakness}" }
+            : endpoint;
+
+    /// <summary>A caller must log in unless an open Kafka listener serves its machine.</summary>
+    private OperatorLogin OperatorLoginOf(ChronikOptions options, NodeEndpoint[] kafka)
+    {
+        NodeEndpoint[] open = Array.FindAll(kafka, endpoint => !endpoint.NeedsProof);
+        if (_checksAcls || _insecure.Contains(TlsReader.HttpName) || _authenticating is null) return OperatorLogin.None;
+        if (Array.Exists(open, endpoint => !endpoint.IsLocal)) return OperatorLogin.None;
+
+        // Operators on the node's machine keep a way in: where they cannot log in, and while they repair ACLs that have locked them out.
+        bool isOpenHere = open.Length > 0 || !CanLogIn(options) || options.Gateway.Access.Mode == AccessMode.Log;
+        return isOpenHere ? OperatorLogin.OtherMachines : OperatorLogin.All;
+    }
+
+    private NodeEndpoint OfHttp(ChronikOptions options)
+    {
+        Listener port = options.Http;
+        NodeEndpoint http = new(TlsReader.HttpName, port, Proof: null, port.Tls is not null);
+
+        // Other machines can log in only with TLS. Without a way to log in, they get only the health routes.
+        bool asksOthers = _checksAcls || _operatorLogin != OperatorLogin.None;
+        if (asksOthers && (!http.IsEncrypted || !(_checksAcls || CanLogIn(options)))) http = http with { IsLocal = true };
+        bool asks = (_checksAcls && _authenticating is not null)
+            || _operatorLogin == OperatorLogin.All || (_operatorLogin == OperatorLogin.OtherMachines && !http.IsLocal);
+        string login = port.Tls is { Clients: ClientCertificates.Requested } ? "a password or a certificate" : "a password";
+        return (CertificateFor(port) ?? (asks ? login : null)) is { } proof ? http with { Proof = $"callers with {proof}" } : http;
     }
 
     /// <summary>The registry serves only callers that a Kafka listener would serve, so it never asks for less.</summary>
     private NodeEndpoint OfRegistry(Listener port)
     {
         string? proof = _authenticating is null ? CertificateFor(port) : "the login or certificate of a Kafka client";
-        NodeEndpoint registry = new("registry", port, proof is null ? null : $"callers with {proof}", port.Tls is not null);
+        NodeEndpoint registry = new(RegistryName, port, proof is null ? null : $"callers with {proof}", port.Tls is not null);
         bool needsTls = _checksAcls || _authenticating is not null || Kafka.All(kafka => kafka.IsEncrypted);
         return _isKafkaLocal || (needsTls && !registry.IsEncrypted) ? registry with { IsLocal = true } : registry;
     }
@@ -129,12 +202,13 @@ internal sealed class NodeEndpoints
 
     private string? HttpWeakness(NodeEndpoint http)
     {
-        // With ACLs, the port serves a caller without an identity only where a Kafka listener would.
-        bool obeysAnybody = !_checksAcls && !http.NeedsProof;
+        // With ACLs or a login, the port serves a caller without an identity only where a Kafka listener would.
+        if (_checksAcls || _operatorLogin != OperatorLogin.None) return MissingHttps(http);
+        bool obeysAnybody = !http.NeedsProof;
         string advice = $"set {http.Port.Key} = 127.0.0.1:{http.Port.Endpoint.Port}";
         if (obeysAnybody && _authenticating is { } guarded)
             return $"lets anybody remove nodes, although {guarded.Name} asks who they are: set chronik.kafka.acls = on, or {advice}";
-        if (!_checksAcls && _authenticating is not null && !Kafka.Any(kafka => AdmitsAllCertificatesOf(kafka, http)))
+        if (_authenticating is not null && !Kafka.Any(kafka => AdmitsAllCertificatesOf(kafka, http)))
         {
             return $"lets anybody with {CertificateFor(http.Port)} remove nodes, although that is not enough for {_authenticating.Name}: "
                 + $"set chronik.kafka.acls = on, or {advice}";
@@ -152,10 +226,8 @@ internal sealed class NodeEndpoints
     private string? NodesWeakness(NodeEndpoint nodes)
     {
         if (nodes.NeedsProof) return SharedAuthorityWeakness(nodes);
-        bool isKafkaProtected = _authenticating is not null || _encrypted is not null || _isKafkaLocal || _checksAcls;
-        return isKafkaProtected
-            ? $"lets anybody join as a node, who can then read and change everything, passwords and ACLs included: {NodesAdvice} "
-                + "(in a running cluster first accept, then send)"
+        return IsKafkaSecured || _isKafkaLocal
+            ? $"lets anybody join as a node, who can then read and change everything, passwords and ACLs included: {NodesAdvice}"
             : null;
     }
 

@@ -153,10 +153,13 @@ internal sealed class HostPorts
         }
     }
 
-    private AkkaConfigurationBuilder WithTls(AkkaConfigurationBuilder akka, ClusterSettings? cluster) =>
-        cluster is not null && Certificates.Of(cluster.Listener) is { } certificates
-            ? akka.AddSetup(new PeerTls(cluster.TlsMode, certificates, cluster.Listener.Tls!))
-            : akka;
+    private AkkaConfigurationBuilder WithTls(AkkaConfigurationBuilder akka, ClusterSettings? cluster)
+    {
+        if (cluster is null || cluster.TlsMode == PeerTlsMode.Off) return akka;
+        return akka.AddSetup(Certificates.Secret is { } secret
+            ? new PeerTls(cluster.TlsMode, secret)
+            : new PeerTls(cluster.TlsMode, Certificates.Of(cluster.Listener)!, cluster.Listener.Tls!));
+    }
 
     private static string AkkaLevel(LogLevel level) => level switch
     {

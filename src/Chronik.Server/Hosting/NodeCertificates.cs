@@ -26,6 +26,8 @@ internal sealed class NodeCertificates : IDisposable
             }
         }
 
+        if (options.Cluster?.SecretFile is { } file) Secret = ReadSecret(file);
+
         void Inform(string text) => log.LogLine(LogLevel.Information, text);
 
         void Warn(string text) => log.LogLine(LogLevel.Warning, text);
@@ -34,6 +36,22 @@ internal sealed class NodeCertificates : IDisposable
     /// <summary>All of them.</summary>
     public IReadOnlyCollection<CertificateStore> All => _stores.Values;
 
+    /// <summary>Null unless the nodes share a secret.</summary>
+    public ClusterSecret? Secret { get; }
+
+    /// <exception cref="ChronikStartException">The file cannot be used.</exception>
+    public static ClusterSecret ReadSecret(string file)
+    {
+        try
+        {
+            return ClusterSecret.Read(file);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new ChronikStartException(e.Message, e);
+        }
+    }
+
     /// <summary>The certificate of a port; null for a port without TLS.</summary>
     public CertificateStore? Of(Listener listener) => listener.Tls is { } settings ? _stores[settings.Files] : null;
 
@@ -41,5 +59,6 @@ internal sealed class NodeCertificates : IDisposable
     public void Dispose()
     {
         foreach (CertificateStore store in _stores.Values) store.Dispose();
+        Secret?.Dispose();
     }
 }

@@ -37,6 +37,12 @@ internal sealed record ChronikNodeOptions
     public bool Balances { get; init; }
 
     /// <summary>
+    /// True when a restarted node serves clients before it reaches a controller. False where users or ACLs admit them: the saved metadata
+    /// may still have a user that was locked out.
+    /// </summary>
+    public bool ServesSavedMetadata { get; init; } = true;
+
+    /// <summary>
     /// The object store that committed records are copied to, or null. <see cref="BrokerSettings.HasObjectStore"/> must match.
     /// </summary>
     public ObjectStoreOptions? ObjectStore { get; init; }

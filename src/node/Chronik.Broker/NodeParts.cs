@@ -97,6 +97,7 @@ internal sealed class NodeParts : IDisposable
             Refused = Refuse,
             Watch = ControllerMonitor,
             Balances = options.Balances,
+            ServesSavedMetadata = options.ServesSavedMetadata,
             StorageStatus = () => Storage,
             Left = Leave,
             FirstUsers = options.FirstUsers,

@@ -44,6 +44,20 @@ public sealed class LocalClusterTests : IDisposable
         Assert.Contains("stopped", await RunAsync("logs", "1"), StringComparison.Ordinal); // In order.
     }
 
+    [Fact]
+    public async Task Nodes_with_logins_get_a_secret()
+    {
+        try
+        {
+            await RunAsync("up", "1", "--", "--set", "chronik.broker.listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT");
+            Assert.Contains("admits nodes with the cluster's secret", await RunAsync("logs", "1"), StringComparison.Ordinal);
+        }
+        finally
+        {
+            await RunAsync("down");
+        }
+    }
+
     private Task<string> RunAsync(params string[] command) => Shell.RunAsync("env",
     [
         $"CHRONIK_CLUSTER={_folder}", $"CHRONIK_KAFKA_PORT={_kafka}", $"CHRONIK_AKKA_PORT={_akka}", $"CHRONIK_HTTP_PORT={_http}",

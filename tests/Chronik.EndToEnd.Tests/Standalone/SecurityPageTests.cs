@@ -56,7 +56,7 @@ public sealed partial class SecurityPageTests : IDisposable
     private void AssertNoEndpointIsOpen()
     {
         string[] endpoints = [.. File.ReadLines(Path.Combine(_folder, "log")).Where(line => line.Contains(" endpoint "))];
-        Assert.Equal(4, endpoints.Length);
+        Assert.Equal(3, endpoints.Length);
         Assert.All(endpoints, line => Assert.Matches("with TLS, admits (clients|callers|nodes) with", line));
     }
 

@@ -3,6 +3,8 @@ using Chronik.Broker.Partitions;
 using Chronik.Gateway.Tests;
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Security.Tests;
+using Chronik.Server.Tests.Logins;
 
 namespace Chronik.Server.Tests;
 
@@ -77,6 +79,33 @@ public sealed class UnregisteredNodeTests
 
         Task<ChronikHost> RestartAsync(int node) =>
             cluster.BeginAsync(node, expect: 3, more: [TestCluster.AkkaAt(ports[node]), ("chronik.retention-check-interval", "1 s")]);
+    }
+
+    [Fact]
+    public async Task With_logins_it_admits_nobody_until_it_knows_who_was_locked_out()
+    {
+        (string, string) logins = ("chronik.kafka.listeners", "SASL_PLAINTEXT://127.0.0.1:0");
+        await using TestCluster cluster = await TestCluster.StartAsync(nodes: 3, logins);
+        await LoginHost.AddUserAsync(cluster[3], "alice", "hers");
+        await TestCluster.CheckpointMetadataAsync(cluster[3]);
+        Dictionary<int, int?> ports = cluster.Hosts.ToDictionary(host => host.Node!.Id.Value, host => host.AkkaPort);
+        await cluster.StopAsync(3);
+        ScramUser alice = new("alice", ScramMechanism.Sha512);
+        await TestCluster.ApplyAsync(cluster[1].Node!, new AlterCredentials([new(alice, null)]), KafkaError.ResourceNotFound);
+        await cluster.StopAsync(1);
+        await cluster.StopAsync(2);
+
+        // Without logins, the node publishes its saved metadata after 10 s.
+        ChronikHost alone = await RestartAsync(3);
+        await Assert.ThrowsAsync<TimeoutException>(() => alone.Ready.WaitAsync(TimeSpan.FromSeconds(14)));
+        Assert.Empty(alone.Node!.Metadata.Security.Credentials);
+
+        await RestartAsync(1);
+        await alone.Ready.WaitAsync(Eventually.Timeout);
+        using KafkaClient client = await KafkaClient.ConnectAsync(alone.KafkaEndpoints[0]);
+        Assert.NotNull(await client.LogInAsync(new ScramClient(ScramMechanism.Sha512, "alice", "hers")));
+
+        Task<ChronikHost> RestartAsync(int node) => cluster.BeginAsync(node, expect: 3, more: [TestCluster.AkkaAt(ports[node]), logins]);
     }
 
     private static async Task<bool> TakesWriteAsync(ChronikHost host)

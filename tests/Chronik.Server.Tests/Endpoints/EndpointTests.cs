@@ -14,12 +14,14 @@ namespace Chronik.Server.Tests.Endpoints;
 public sealed class EndpointTests
 {
     private static readonly ChronikOptions Defaults = ChronikOptions.Load();
+    private static readonly CallerOrigin OfOtherMachine = new(false, IPAddress.Parse("192.0.2.1"), false, null);
     private static readonly IPAddress[] Addresses = [IPAddress.Loopback, IPAddress.Any];
     private static readonly ClientCertificates?[] TlsKinds = [null, .. Enum.GetValues<ClientCertificates>().Cast<ClientCertificates?>()];
 
     [Fact]
-    public void An_endpoint_that_asks_for_less_than_a_Kafka_listener_gets_a_warning_with_the_key_to_set()
+    public void An_endpoint_that_asks_for_less_than_a_Kafka_listener_stops_the_start_with_the_key_to_set()
     {
+        int refusals = 0;
         foreach (ChronikOptions options in Combinations())
         {
             NodeEndpoints endpoints = new(options);
@@ -34,12 +36,23 @@ public sealed class EndpointTests
             }
 
             bool takesCertificates = options.Kafka.Any(port => AsksWho(port) && !port.Info.HasLogin);
+            bool hasOpenListener = options.Kafka.Any(port => !AsksWho(port) && !IsLocal(port));
             bool obeysAnybody = AsksWho(options.Http) ? asks && !takesCertificates : asks || hides;
-            Expect(endpoints.Http, !checksAcls && (obeysAnybody || (encrypts && options.Http.Tls is null)), "set chronik.");
+            bool asksOperators = checksAcls || (asks && !hasOpenListener);
+            Assert.Equal(asksOperators && !checksAcls, endpoints.HttpPolicy.AsksOperator(OfOtherMachine));
+            Expect(endpoints.Http, !asksOperators && (obeysAnybody || (encrypts && options.Http.Tls is null)), "set chronik.");
             bool isRequired = options.Cluster!.TlsMode == PeerTlsMode.Require;
             bool sharesTrust = options.Kafka.Any(port => port.Tls is { Clients: not ClientCertificates.None });
             if (isRequired) Expect(endpoints.Nodes!, sharesTrust, "its own ssl.truststore.location");
-            else Expect(endpoints.Nodes!, asks || encrypts || hides || checksAcls, "set chronik.cluster.tls = require");
+            else Expect(endpoints.Nodes!, asks || encrypts || hides || checksAcls, "set chronik.cluster.");
+
+            // The manual's steps for a running cluster pass through these two states.
+            bool movesClients = hasOpenListener && options.Gateway.Access.Mode == AccessMode.Log;
+            bool movesNodes = options.Cluster.TlsMode is PeerTlsMode.Accept or PeerTlsMode.Send;
+            string[] weak = [.. endpoints.All.Where(one => one.Warning is not null).Select(one => one.Name)];
+            bool starts = movesClients || weak.Length == 0 || (movesNodes && weak is ["nodes"]);
+            if (starts) endpoints.RequireProtected();
+            else if (++refusals % 50 == 0) Assert.Throws<ChronikStartException>(endpoints.RequireProtected); // Exceptions are slow.
 
             void Expect(NodeEndpoint endpoint, bool isWeaker, string key)
             {
@@ -57,8 +70,10 @@ public sealed class EndpointTests
         Listener usual = PortOf(IPAddress.Any, ClientCertificates.Required);
         Listener own = usual with { Tls = usual.Tls! with { Files = usual.Tls.Files with { TrustStore = "own.pem" } } };
         Listener mapped = usual with { Info = usual.Info with { Names = new PrincipalMapper("RULE:^CN=kafka-(.*)$/$1/") } };
-        Assert.NotNull(With(own).Http.Warning);
-        Assert.NotNull(With(mapped).Http.Warning);
+        CallerOrigin printer = OfOtherMachine with { Certificate = "CN=printer" };
+        Assert.True(With(usual).HttpPolicy.HasKafkaIdentity(printer));
+        Assert.All([own, mapped], port => Assert.True(With(port).HttpPolicy.AsksOperator(printer)));
+        Assert.All([own, mapped], port => Assert.False(With(port).HttpPolicy.HasKafkaIdentity(printer)));
         Assert.Null(With(own).Nodes!.Warning);
 
         Listener between = usual with { Info = new ListenerInfo("NODES", ListenerProtocol.Ssl) };
@@ -83,34 +98,53 @@ public sealed class EndpointTests
             bool isOpen = !options.Kafka.Any(AsksWho);
             bool hasWay = options.Kafka.Any(port => !IsLocal(port) && (port.Tls is null || options.Http.Tls is not null));
             Assert.Equal(isOpen, policy.DenialReason(new CallerOrigin(true, IPAddress.Loopback, false, null)) is null);
-            Assert.Equal(isOpen && hasWay, policy.DenialReason(new CallerOrigin(false, IPAddress.Parse("192.0.2.1"), false, null)) is null);
+            Assert.Equal(isOpen && hasWay, policy.DenialReason(OfOtherMachine) is null);
         }
     }
 
     [Fact]
-    public void Check_shows_the_table_and_the_warnings_unless_all_is_plain_and_on_loopback()
+    public void Check_shows_the_table_unless_all_is_plain_and_on_loopback()
     {
         Assert.Empty(Check("--akka", "127.0.0.1:9192"));
         Assert.Equal(
             [
                 "endpoint PLAINTEXT at 127.0.0.1:9092, without TLS, admits anybody on this machine",
                 "endpoint SASL_PLAINTEXT at 0.0.0.0:9094, without TLS, admits clients with a login (SCRAM-SHA-512)",
-                "endpoint HTTP at 0.0.0.0:9644, without TLS, admits anybody",
+                "endpoint HTTP at 0.0.0.0:9644, without TLS, admits anybody on this machine",
                 "endpoint nodes at 192.0.2.1:9192, without TLS, admits anybody",
-                "warning: the endpoint HTTP at 0.0.0.0:9644 lets anybody remove nodes, although SASL_PLAINTEXT asks who they are: "
-                + "set chronik.kafka.acls = on, or set chronik.http = 127.0.0.1:9644",
-                "warning: the endpoint nodes at 192.0.2.1:9192 lets anybody join as a node, who can then read and change everything, "
-                + "passwords and ACLs included: set chronik.cluster.tls = require (in a running cluster first accept, then send)",
             ],
             Check(
                 "--kafka", "127.0.0.1:9092", "--kafka", "SASL_PLAINTEXT://0.0.0.0:9094", "--http", "0.0.0.0:9644",
-                "--akka", "192.0.2.1:9192", "--set", "chronik.broker.sasl.enabled.mechanisms=SCRAM-SHA-512"));
+                "--akka", "192.0.2.1:9192", "--set", "chronik.broker.sasl.enabled.mechanisms=SCRAM-SHA-512",
+                "--set", "chronik.insecure-endpoints=[nodes]"));
+    }
 
-        static string[] Check(params string[] options)
-        {
-            Assert.Null(CommandLine.Parse(["--check", .. options], out string text));
-            return text.Split(Environment.NewLine)[1..];
-        }
+    [Fact]
+    public void A_refusal_names_each_weak_endpoint_with_its_cure_and_the_setting_that_allows_them()
+    {
+        string[] options =
+        [
+            "--kafka", "SASL_PLAINTEXT://0.0.0.0:9094", "--kafka", "NODES://0.0.0.0:9095", "--akka", "192.0.2.1:9192",
+            "--set", "chronik.broker.listener.security.protocol.map=NODES:PLAINTEXT",
+        ];
+        Assert.Matches(
+            "^the endpoint NODES .* unlike SASL_PLAINTEXT: take it out .*; the endpoint nodes .* set chronik.cluster.secret-file .* "
+            + @"set chronik.insecure-endpoints = \[NODES, nodes\]",
+            Refusal("[]"));
+        Assert.StartsWith("the endpoint nodes", Refusal("[NODES]"));
+        Assert.StartsWith("the endpoint NODES", Refusal("[nodes]"));
+        Assert.StartsWith("chronik.insecure-endpoints names node, which is none of SASL_PLAINTEXT, NODES, HTTP", Refusal("[node]"));
+        Assert.DoesNotContain(Check(Allowing("[NODES, nodes, http]")), line => line.StartsWith("warning", StringComparison.Ordinal));
+
+        string[] Allowing(string names) => [.. options, "--set", $"chronik.insecure-endpoints={names}"];
+
+        string Refusal(string names) => Assert.Throws<ChronikStartException>(() => Check(Allowing(names))).Message;
+    }
+
+    private static string[] Check(params string[] options)
+    {
+        Assert.Null(CommandLine.Parse(["--check", .. options], out string text));
+        return text.Split(Environment.NewLine)[1..];
     }
 
     private static bool AsksWho(Listener port) => port.Info.HasLogin || port.Tls?.Clients == ClientCertificates.Required;

@@ -52,6 +52,32 @@ public sealed class HttpEndpointTests : IDisposable
     }
 
     [Fact]
+    public async Task Without_ACLs_every_route_but_health_needs_the_login_that_Kafka_clients_need()
+    {
+        await using LoginHost broker = await LoginHost.StartAsync();
+        await broker.AddUserAsync("alice", "hers");
+        using ApiClient nobody = new(broker.Host), guesser = new(broker.Host, "alice:guess"), alice = new(broker.Host, "alice:hers");
+        foreach (string path in (string[])["/", "/metrics", "/cluster/status", "/page/page.css", "cluster", "partitions", "groups", "/x"])
+            Assert.Equal((path, HttpStatusCode.Unauthorized), (path, await StatusAsync(nobody.Http, "GET", path)));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(nobody.Http, "DELETE", Moves));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(guesser.Http, "DELETE", Moves));
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(nobody.Http, "GET", "/health/ready"));
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(alice.Http, "GET", "/metrics"));
+        await alice.CallAsync("DELETE", Moves);
+        await LogsAsync(broker, "endpoint HTTP at 127.0.0.1:0, without TLS, admits callers with a password on this machine");
+    }
+
+    [Theory]
+    [InlineData("chronik.insecure-endpoints", "[HTTP]")]
+    [InlineData(Listeners, "127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0")]
+    public async Task Operators_need_no_login_by_a_setting_or_beside_an_open_listener(string key, string value)
+    {
+        await using LoginHost broker = await LoginHost.StartAsync((key, value));
+        using ApiClient nobody = new(broker.Host);
+        await nobody.CallAsync("DELETE", Moves);
+    }
+
+    [Fact]
     public async Task Where_Kafka_clients_do_not_log_in_the_rules_decide_about_anonymous_callers()
     {
         await using LoginHost broker =

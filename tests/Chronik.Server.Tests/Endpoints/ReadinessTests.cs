@@ -21,8 +21,9 @@ public sealed class ReadinessTests
     }
 
     [Fact]
-    public async Task An_open_port_for_nodes_beside_logins_is_named_in_the_log_and_by_the_health_check()
+    public async Task An_open_port_for_nodes_beside_logins_stops_the_start_and_on_the_way_to_a_secret_is_named_by_the_health_check()
     {
+        using Logins.SecretFile secret = new(new string('s', 32));
         (string, string)[] settings =
         [
             ("chronik.kafka.listeners", "SASL_PLAINTEXT://127.0.0.1:0"),
@@ -30,11 +31,14 @@ public sealed class ReadinessTests
         ];
         using StringWriter log = new();
         await using TestCluster rig = new() { Adjust = WithOpenPort };
-        ChronikHost host = await rig.StartAloneAsync(settings, log);
+        ChronikStartException refused = await Assert.ThrowsAsync<ChronikStartException>(() => rig.StartAloneAsync(settings));
+        Assert.Contains("set chronik.cluster.secret-file", refused.Message, StringComparison.Ordinal);
+        ChronikHost host =
+            await rig.StartAloneAsync([.. settings, ("chronik.cluster.secret-file", secret.Name), ("chronik.cluster.tls", "send")], log);
         using HttpClient http = new() { BaseAddress = host.HttpAddress };
         await Eventually.GetAsync(
             () => http.GetStringAsync("/health/ready"),
-            answer => answer == "ready, but anybody can join as a node: set chronik.cluster.tls = require\n");
+            answer => answer == "ready, but anybody can join as a node: set chronik.cluster.tls = require when all nodes send with TLS\n");
         await host.StopAsync();
         Assert.Matches("Warning chronik: the endpoint nodes .* set chronik.cluster.tls = require", log.ToString());
     }

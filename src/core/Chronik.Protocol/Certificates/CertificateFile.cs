@@ -60,11 +60,12 @@ internal static class CertificateFile
         }
     }
 
-    private static X509Certificate2 ForTls(X509Certificate2 own)
+    /// <summary>A certificate that TLS can use, in the place of one whose key is only in memory.</summary>
+    public static X509Certificate2 ForTls(X509Certificate2 own)
     {
         if (!OperatingSystem.IsWindows()) return own;
 
-        // A key from PEM is only in memory, and Windows does not use such keys for TLS. Loading it as PKCS#12 stores it.
+        // Windows does not use such keys for TLS. Loading the key as PKCS#12 stores it.
         using (own) return X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
     }
 

@@ -153,7 +153,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
         }
 
         if (_metadata.IsLoaded) _metadata.CheckpointChanges();
-        else _metadata.PublishWithoutLeader();
+        else if (_setup.ServesSavedMetadata) _metadata.PublishWithoutLeader();
     }
 
     private void LogControllerLossOrReturn(Partition log)

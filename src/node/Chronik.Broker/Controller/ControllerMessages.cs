@@ -65,6 +65,9 @@ internal sealed record ControllerSetup(
     /// <summary>True when the balancer works by itself while this node is the controller.</summary>
     public bool Balances { get; init; }
 
+    /// <inheritdoc cref="ChronikNodeOptions.ServesSavedMetadata"/>
+    public bool ServesSavedMetadata { get; init; } = true;
+
     public OperatorMoves OperatorMoves { get; } = new(Node.Time);
 
     /// <summary>The data directory, and the space on its disk.</summary>

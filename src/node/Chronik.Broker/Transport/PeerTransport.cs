@@ -301,10 +301,10 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
                 return;
             }
 
-            PeerTls.VerifyPeerHost(socket, greeting.From);
             string self = HostPort(_self);
             // The text of a greeting is the address that the peer wants to reach. The text of the answer is the refusal, or empty.
-            string refusal = greeting.Text == self ? "" : $"it looks for {greeting.Text}, this is {self}";
+            string refusal = _tls?.FindRefusal(socket, greeting.From)
+                ?? (greeting.Text == self ? "" : $"it looks for {greeting.Text}, this is {self}");
             await new Greeting(self, refusal).SendAsync(socket).ConfigureAwait(false);
             if (refusal.Length > 0) throw new PeerRejectedException($"is refused: {refusal}") { Node = greeting.From };
             IPEndPoint from = IPEndPoint.Parse(endpoint);

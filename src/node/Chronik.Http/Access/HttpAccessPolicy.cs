@@ -33,7 +33,15 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
     public string TlsSetting => $"{key} = https://HOST:PORT";
 
     /// <summary>True if a Kafka listener takes the passwords of users.</summary>
-    public bool TakesPasswords { get; } = kafkaListeners.Any(HasPasswords);
+    public bool TakesPasswords { get; } = kafkaListeners.Any(listener => HasPasswords(listener.Info));
+
+    public OperatorLogin OperatorLogin { get; init; }
+
+    public static bool HasPasswords(ListenerInfo listener) => listener.Login?.Mechanisms.Any(name => name != BearerExchange.Name) == true;
+
+    /// <summary>True if the routes for operators serve this caller only as a Kafka client, although no ACLs are enforced.</summary>
+    public bool AsksOperator(CallerOrigin caller) =>
+        OperatorLogin == OperatorLogin.All || (OperatorLogin == OperatorLogin.OtherMachines && !caller.IsLoopback);
 
     /// <summary>True if nothing on the way can read what the caller sends and gets.</summary>
     public bool IsPrivate(CallerOrigin caller) => caller.IsLoopback || http.IsEncrypted;
@@ -88,9 +96,6 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
     private static string? UserOnListener(ListenerSecurity listener, CallerOrigin caller) =>
         caller.Certificate is { } name && listener.Info.Names is { } mappingRules ? mappingRules.Map(name) : caller.Certificate;
 
-    private static bool HasPasswords(ListenerSecurity listener) =>
-        listener.Info.Login?.Mechanisms.Any(name => name != BearerExchange.Name) == true;
-
     private static bool ListensAt(ListenerSecurity listener, IPAddress? reached)
     {
         IPAddress address = listener.Address;
@@ -113,6 +118,6 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
         if (listener.Tls?.Clients == ClientCertificates.Required && !isCertified) return false;
 
         // A password wins over a certificate, so the caller is then the password's user.
-        return listener.Info.HasLogin ? caller.HasPassword && HasPasswords(listener) : isCertified && !caller.HasPassword;
+        return listener.Info.HasLogin ? caller.HasPassword && HasPasswords(listener.Info) : isCertified && !caller.HasPassword;
     }
 }

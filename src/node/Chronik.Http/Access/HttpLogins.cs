@@ -14,7 +14,8 @@ namespace Chronik.Http;
 
 /// <summary>
 /// Finds out who sends an HTTP request, and asks for a login where one is needed. Where ACLs are checked, an operator needs Describe on
-/// the cluster to read, and Alter to send commands. A client needs what a Kafka port would ask of it (<see cref="HttpAccessPolicy"/>).
+/// the cluster to read, and Alter to send commands. A client needs what a Kafka port would ask of it (<see cref="HttpAccessPolicy"/>), and
+/// so does an operator where they are not checked.
 /// </summary>
 /// <remarks>
 /// ACLs have three modes. On enforces them, Off ignores them, and Log only writes to the audit log what On would refuse. A connection is
@@ -56,15 +57,16 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         HttpAudience audience = route.Audience;
         bool checksAcls = _mode == AccessMode.On;
 
-        // Unless ACLs are enforced, a route for operators refuses nobody. The caller is then identified only for the audit log, which
+        // Without logins and ACLs, a route for operators refuses nobody. The caller is then identified only for the audit log, which
         // records commands and, in the mode Log, the requests that would be refused.
-        bool isForAnybody = !checksAcls && audience == HttpAudience.Operators;
+        CallerOrigin origin = OriginOf(context);
+        bool asksOperator = checksAcls || policy.AsksOperator(origin);
+        bool isForAnybody = !asksOperator && audience == HttpAudience.Operators;
         if (isForAnybody && _mode == AccessMode.Off && IsReadOnly(context.Request)) return null;
-        bool needsReadyNode = checksAcls || audience == HttpAudience.KafkaClients;
+        bool needsReadyNode = asksOperator || audience == HttpAudience.KafkaClients;
         if (_services is not { } services) return needsReadyNode ? HttpRefusal.Starting : null;
 
         // The caller is the user of its certificate, unless it sends a Bearer token or a password.
-        CallerOrigin origin = OriginOf(context);
         Client client = new(policy.CertifiedUser(origin) is { } name ? Principal.OfUser(name) : Principal.Anonymous, HostOf(context));
         bool isPrivate = policy.IsPrivate(origin);
         if (!isPrivate && _mode != AccessMode.Off) AuditRefusal(context, services, client, NeedsTls);
@@ -91,7 +93,9 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         bool servesClients = audience != HttpAudience.Operators;
         bool servesOperators = audience != HttpAudience.KafkaClients;
         if (servesClients && caller.ClientDenialReason is null) return null;
-        if (servesOperators) return RefuseOperator(context, services, caller, origin);
+        bool lacksIdentity = policy.AsksOperator(origin) && !(isPrivate && policy.HasKafkaIdentity(origin));
+        if (servesOperators && !lacksIdentity) return RefuseOperator(context, services, caller, origin);
+        if (servesOperators && !isPrivate) return HttpRefusal.Forbidden(NeedsTls);
         // No Kafka port would serve this caller. Ask for a password or a token if one could change that.
         bool mayLogIn = isPrivate && policy.TakesPasswords && !origin.HasPassword;
         if (bearerLogins.Length > 0 && !mayLogIn) return BearerLogin.Challenge(context);

@@ -19,7 +19,7 @@ internal enum HttpAudience
     /// <summary>Every caller that uses a host name of this node. There is no login.</summary>
     Anybody,
 
-    /// <summary>With chronik.kafka.acls = on, users with permissions on the cluster. Otherwise every caller.</summary>
+    /// <summary>With chronik.kafka.acls = on, users with permissions on the cluster. Otherwise see <see cref="OperatorLogin"/>.</summary>
     Operators,
 
     /// <summary>Callers that a Kafka listener would serve. Each request then needs the permissions that it needs there.</summary>

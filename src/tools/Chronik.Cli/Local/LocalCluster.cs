@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using Chronik.Storage;
 
 namespace Chronik.Cli;
@@ -30,6 +32,8 @@ internal sealed class LocalCluster(string folder)
     /// <summary>The options that the next start tries.</summary>
     private string NewOptionsFile => Path.Combine(folder, "options.new");
 
+    private string SecretFile => Path.GetFullPath(Path.Combine(folder, "secret"));
+
     public LocalNode Node(int id) => new(this, id, Address(_kafkaPort, id), Address(_httpPort, id));
 
     /// <summary>Stores how many nodes create the cluster, unless it exists already, and the options for the next start.</summary>
@@ -39,6 +43,9 @@ internal sealed class LocalCluster(string folder)
         if (!Exists) File.WriteAllText(InitialSizeFile, $"{count}\n");
         if (options.Length > 0) File.WriteAllLines(NewOptionsFile, options);
     }
+
+    /// <summary>From now on, nodes admit only those that have this secret.</summary>
+    public void CreateSecret() => PrivateFile.Write(SecretFile, Encoding.ASCII.GetBytes($"{RandomNumberGenerator.GetHexString(64)}\n"));
 
     /// <summary>Keeps the new options for later starts. Returns false if there are no new options.</summary>
     public bool SaveNewOptions()
@@ -65,6 +72,7 @@ internal sealed class LocalCluster(string folder)
             "--akka", Address(_akkaPort, node.Id),
             .. Enumerable.Range(1, initialSize).SelectMany(seed => (string[])["--seed", Address(_akkaPort, seed)]),
             "--bootstrap-expect", $"{initialSize}",
+            .. File.Exists(SecretFile) ? (string[])["--set", $"chronik.cluster.secret-file={SecretFile}"] : [],
             .. BrokerCommand.WithRegistryAt(Address(_registryPort, node.Id), ReadOptions()),
         ];
     }

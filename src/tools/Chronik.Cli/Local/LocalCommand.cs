@@ -19,6 +19,9 @@ internal sealed class LocalCommand(TextWriter output, TextWriter errors, Profile
     private readonly Argument<string> _node = new("N") { Description = "The number of a node" };
     private readonly Option<bool> _follow = new("-f") { Description = "Follow the log until Ctrl-C", Arity = ArgumentArity.Zero };
 
+    /// <summary>Tells from a node's options whether the nodes need a shared secret.</summary>
+    public Func<string[], bool> NeedsSecret { get; init; } = _ => false;
+
     /// <summary>Runs a command line without its first word. Returns the exit code.</summary>
     public async Task<int> RunAsync(string[] args)
     {
@@ -133,7 +136,7 @@ internal sealed class LocalCommand(TextWriter output, TextWriter errors, Profile
 
         if (options is ["--", ..]) options = options[1..];
         LocalNode[] nodes = [.. Enumerable.Range(1, count).Select(cluster.Node)];
-        await new LocalStart(cluster, output, errors).UpAsync(nodes, options);
+        await new LocalStart(cluster, output, errors).UpAsync(nodes, options, NeedsSecret);
         string brokers = string.Join(',', nodes.Select(node => node.Kafka));
         await output.WriteLineAsync($"bootstrap: {brokers}");
         string[] registries = [.. nodes.Select(cluster.RegistryOf).OfType<string>()];

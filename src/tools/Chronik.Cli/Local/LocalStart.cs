@@ -7,13 +7,16 @@ internal sealed class LocalStart(LocalCluster cluster, TextWriter output, TextWr
 {
     /// <summary>Starts those of the nodes that do not run.</summary>
     /// <param name="options">Options for all nodes; none keeps the saved ones.</param>
-    public async Task UpAsync(LocalNode[] nodes, string[] options)
+    public async Task UpAsync(LocalNode[] nodes, string[] options, Func<string[], bool> needsSecret)
     {
         bool isNew = !cluster.Exists;
         cluster.SaveSettings(nodes.Length, options);
         LocalNode[] stopped = [.. nodes.Where(node => node.Process is null)];
         try
         {
+            // A node that runs without the secret could not talk to one that has it.
+            bool mayChange = options.Length > 0 && cluster.Nodes.All(node => node.Process is null);
+            if (mayChange && needsSecret(cluster.ArgumentsOf(nodes[0]))) cluster.CreateSecret();
             if (stopped.Length > 0) await StartAsync(stopped);
             else if (options.Length > 0) await notes.WriteLineAsync("All nodes run. `chronik local restart N` gives a node the options.");
         }
