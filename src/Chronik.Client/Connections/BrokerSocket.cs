@@ -90,7 +90,7 @@ internal sealed class BrokerSocket(string clientId)
             if (stream is not null) await stream.DisposeAsync().ConfigureAwait(false);
             socket.Dispose();
             stop.ThrowIfCancellationRequested();
-            if (e is SocketException or IOException) throw new ConnectionLostException(null, $"{address}: {e.Message}");
+            if (e is SocketException or IOException) throw new ConnectionLostException(null, $"{address}: {e.GetBaseException().Message}");
             if (e is not OperationCanceledException) throw;
             string option = TimeoutOption is null ? "" : $" ({TimeoutOption})";
             throw new ConnectionLostException(
@@ -145,7 +145,7 @@ internal sealed class BrokerSocket(string clientId)
         }
         catch (Exception e) when (e is IOException or ProtocolException)
         {
-            throw BrokenLogin($"{address}: the login failed: {e.Message}");
+            throw BrokenLogin($"{address}: the login failed: {e.GetBaseException().Message}");
         }
     }
 }

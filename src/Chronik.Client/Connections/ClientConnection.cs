@@ -223,7 +223,7 @@ internal sealed class ClientConnection(
     {
         if (failure is not IOException) return null;
         string advice = _hasAnswered || AdviceIfUnanswered is null ? "" : $". {AdviceIfUnanswered}";
-        return $"{Address}: the connection was lost: {(failure.InnerException ?? failure).Message}{advice}";
+        return $"{Address}: the connection was lost: {failure.GetBaseException().Message}{advice}";
     }
 
     private void DelayNextRequest(ApiKey api, TimeSpan pause)

@@ -31,6 +31,11 @@ internal sealed class ExternalDialer(string bootstrapServers, ChronikConnectionO
 
     public string AdviceForNamed => "The cluster names this address for a broker (advertised.listeners, chronik --advertise).";
 
+    /// <summary>With TLS 1.3, a broker refuses a client's certificate only after the client has ended its handshake.</summary>
+    private string AdviceWithoutLogin => options.Tls
+        ? "If this port needs a login, set User and Password. If it needs a certificate, check ClientCertificate"
+        : "If this port needs a login or TLS, set User and Password, or Tls";
+
     private LoginSource Logins => LazyInitializer.EnsureInitialized(
         ref _logins, () => new(options.GetLogin!, options.SaslMechanism, GetLoginTimeout, problem => Warn?.Invoke(problem)));
 
@@ -56,7 +61,7 @@ internal sealed class ExternalDialer(string bootstrapServers, ChronikConnectionO
             Login = login,
             DropUnsent = socket.DropUnsent,
             Warn = Warn,
-            AdviceIfUnanswered = "If this port needs a login or TLS, set User and Password, or Tls",
+            AdviceIfUnanswered = login is null ? AdviceWithoutLogin : null, // A login has proved that the options fit the port.
         };
         await connection.GreetAsync(timeout < ConnectTimeout ? timeout : ConnectTimeout).ConfigureAwait(false);
         return connection;

@@ -29,7 +29,7 @@ internal sealed class AzureStore : IVersionedStore, IScannedStore
         _prefix = location.Prefix;
         SocketsHttpHandler sockets = new() { AllowAutoRedirect = false, UseCookies = false, Proxy = OutboundProxy.Default };
         sockets.PooledConnectionLifetime = TimeSpan.FromMinutes(5); // After a failover, the account's name has another address.
-        sockets.SslOptions.RemoteCertificateValidationCallback = StoreCertificate.Check;
+        sockets.SslOptions = OutboundTls.TrustingTheSystem();
         _http = new HttpClient(new BufferingHandler(sockets)) { Timeout = Timeout.InfiniteTimeSpan };
         BlobClientOptions options = new(ApiVersion)
         {

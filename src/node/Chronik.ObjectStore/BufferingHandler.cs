@@ -45,7 +45,7 @@ internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHan
         public override HttpClient CreateHttpClient(IClientConfig clientConfig)
         {
             SocketsHttpHandler sockets = new() { AllowAutoRedirect = false, Proxy = OutboundProxy.Default };
-            sockets.SslOptions.RemoteCertificateValidationCallback = StoreCertificate.Check;
+            sockets.SslOptions = OutboundTls.TrustingTheSystem();
             return new HttpClient(new BufferingHandler(new EagerUploadHandler(sockets))) { Timeout = timeout };
         }
     }

@@ -189,7 +189,7 @@ public abstract class DutyTests(DutyCluster cluster) : IAsyncLifetime, IDisposab
     {
         using TestAuthority other = new("other");
         await ExpectFailureAsync(Start(All, o => o.Password = "guess"), "refuses the login");
-        await ExpectFailureAsync(Start(All, o => o.CaPem = other.Root), "its certificate is refused");
+        await ExpectFailureAsync(Start(All, o => o.CaPem = other.Root), "is not trusted");
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Text;
 using Chronik.Cli;
-using Chronik.Client;
+using Chronik.Security;
 
 namespace Chronik.Server.Tests.Tls;
 
@@ -16,8 +16,8 @@ public sealed class CommandTlsTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [InlineData("", true, "is not for elsewhere")]
-    [InlineData("ssl.endpoint.identification.algorithm=HTTPS", true, "is not for elsewhere")]
+    [InlineData("", true, "is for localhost, not for elsewhere")]
+    [InlineData("ssl.endpoint.identification.algorithm=HTTPS", true, "is for localhost, not for elsewhere")]
     [InlineData("ssl.endpoint.identification.algorithm= ", true, null)]
     [InlineData("ssl.endpoint.identification.algorithm=", false, "Check the authority")]
     public async Task An_empty_algorithm_turns_off_the_check_of_the_host_and_no_other(string line, bool isTrusted, string? refusal)

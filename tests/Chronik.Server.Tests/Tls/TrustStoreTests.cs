@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Chronik.Cli;
-using Chronik.Client;
+using Chronik.Security;
 
 namespace Chronik.Server.Tests.Tls;
 

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Security.Cryptography.X509Certificates;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Protocol.Compression;
+using Chronik.Security;
 using Chronik.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -70,15 +70,9 @@ internal sealed class MetricsCollector
     {
         SocketsHttpHandler handler =
             new() { MaxConnectionsPerServer = ConnectionsMax, AllowAutoRedirect = false, Proxy = OutboundProxy.Default };
+        TrustStore? authorities = settings.Authorities is { } listed ? new TrustStore(listed) : null;
+        handler.SslOptions = OutboundTls.Trusting(new ServerTrust(authorities, "Check the authority in OTEL_EXPORTER_OTLP_CERTIFICATE."));
         handler.SslOptions.ClientCertificateContext = settings.Certificate;
-        if (settings.Authorities is not { } authorities) return handler;
-        handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-        };
-        handler.SslOptions.CertificateChainPolicy.CustomTrustStore.AddRange(authorities);
         return handler;
     }
 
@@ -132,7 +126,8 @@ internal sealed class MetricsCollector
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or IOException)
         {
-            LogFailure(failure is OperationCanceledException ? $"no answer within {_settings.Timeout.TotalSeconds} s" : ReasonOf(failure));
+            bool isSilent = failure is OperationCanceledException;
+            LogFailure(isSilent ? $"no answer within {_settings.Timeout.TotalSeconds} s" : OutboundTls.ReasonOf(failure));
         }
         finally
         {
@@ -140,9 +135,6 @@ internal sealed class MetricsCollector
             Interlocked.Decrement(ref _reportsInFlight);
         }
     }
-
-    /// <summary>A failed TLS handshake only says "see inner exception".</summary>
-    private static string ReasonOf(Exception failure) => failure.GetBaseException().Message;
 
     private void LogFailure(string reason)
     {

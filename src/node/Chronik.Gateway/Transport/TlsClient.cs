@@ -28,8 +28,8 @@ internal sealed class TlsClient(CertificateStore certificates, TlsSettings setti
         catch (Exception e)
         {
             await tls.DisposeAsync().ConfigureAwait(false);
-            if (e is AuthenticationException) throw new IOException($"no TLS with the broker at {host}: {refusal ?? e.Message}", e);
-            throw;
+            if (e is not AuthenticationException) throw;
+            throw new IOException($"no TLS with the broker at {host}: {refusal ?? e.GetBaseException().Message}", e);
         }
     }
 }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Chronik.Client;
 using Chronik.Protocol.Clients;
+using Chronik.Security;
 
 namespace Chronik.Cli;
 

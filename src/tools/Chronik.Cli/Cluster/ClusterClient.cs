@@ -2,8 +2,8 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Chronik.Admin;
-using Chronik.Client;
 using Chronik.Metadata;
+using Chronik.Security;
 
 namespace Chronik.Cli;
 
