@@ -6,6 +6,7 @@ using Chronik.Protocol.Messages;
 using Chronik.Security.Tests;
 using Chronik.Server.Configuration;
 using Chronik.Server.Hosting;
+using Chronik.Server.Tests.Tls;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Microsoft.Extensions.Time.Testing;
@@ -38,6 +39,19 @@ public sealed class LoginTests
         consumer.Close();
         Assert.Contains("User:alice logged in from 127.0.0.1 with ", broker.Log, StringComparison.Ordinal);
         Assert.DoesNotContain("s3cr", broker.Log, StringComparison.Ordinal);
+    }
+
+    /// <summary>Debian 12's kcat has librdkafka 2.0.2, which repeats its nonce.</summary>
+    [KcatFact]
+    [Trait("Tier", "2")]
+    public async Task Kcat_logs_in_with_SCRAM()
+    {
+        await using LoginHost broker = await LoginHost.StartAsync();
+        await broker.AddUserAsync("alice", "right");
+        (int code, string output) = Kcat.Tool.Run(
+            "", "-L", "-m", "30", "-b", broker.Address, "-X", "security.protocol=sasl_plaintext", "-X", "sasl.mechanism=SCRAM-SHA-512",
+            "-X", "sasl.username=alice", "-X", "sasl.password=right");
+        Assert.True(code == 0, output);
     }
 
     [Theory]

@@ -46,16 +46,40 @@ public sealed class ScramTests
     }
 
     [Fact]
-    public void The_nonce_has_to_be_exactly_the_servers()
+    public void The_nonce_has_to_be_the_servers_or_that_of_an_old_librdkafka()
     {
         Assert.Null(Reply(nonce => nonce).Failure);
-        Assert.Contains("librdkafka before 2.6.1", Reply(nonce => ScramClient.Nonce + nonce).Failure);
+        Assert.NotNull(Reply(nonce => ScramClient.Nonce + nonce).Identity);
+        Assert.Contains("another nonce", Reply(nonce => "x" + nonce).Failure);
+        Assert.Contains("another nonce", Reply(nonce => ScramClient.Nonce + ScramClient.Nonce + nonce).Failure);
         Assert.Contains("another nonce", Reply(nonce => nonce + "x").Failure);
         Assert.Contains("another nonce", Reply(_ => "server").Failure);
 
         static SaslStep Reply(Func<string, string> change) =>
             new ScramClient(ScramMechanism.Sha256, "alice", "pw") { ChangeNonce = change }
                 .LogIn(new ScramExchange(ScramMechanism.Sha256, "server"), Accounts.At(0));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(ScramClient.Nonce)]
+    public void A_recorded_login_fails_on_another_connection(string prefix)
+    {
+        ScramClient client = new(ScramMechanism.Sha256, "alice", "pw") { ChangeNonce = nonce => prefix + nonce };
+        ScramExchange recorded = new(ScramMechanism.Sha256, "server");
+        byte[] last = client.Last(recorded.Next(client.First(), Accounts.At(0)).Answer);
+        Assert.NotNull(recorded.Next(last, Accounts.At(0)).Identity);
+
+        string text = Encoding.UTF8.GetString(last);
+        Assert.Contains("another nonce", Replay(text).Failure);
+        Assert.Contains("password is wrong", Replay(text.Replace("client1server,", "client1later,")).Failure);
+
+        SaslStep Replay(string message)
+        {
+            ScramExchange later = new(ScramMechanism.Sha256, "later");
+            later.Next(client.First(), Accounts.At(0));
+            return later.Next(Encoding.UTF8.GetBytes(message), Accounts.At(0));
+        }
     }
 
     [Fact]

@@ -59,7 +59,10 @@ internal sealed class ScramExchange(ScramMechanism mechanism, string nonce) : IS
         string[] parts = end < 0 ? [] : message[..end].Split(',');
         if (parts.Length < 2 || ValueOf("c=", parts[0]) is not { } header || ValueOf("r=", parts[1]) is not { } received)
             return SaslStep.Fail("the last SCRAM message is invalid");
-        if (received != _combinedNonce) return SaslStep.Fail(ExplainNonce(received));
+
+        // librdkafka before 2.6.1 puts its own nonce before the combined one. The proof covers the server's nonce in both forms.
+        if (received != _combinedNonce && received != first.Nonce + _combinedNonce)
+            return SaslStep.Fail("the client repeats another nonce than the server's");
         if (header != Convert.ToBase64String(Utf8.GetBytes(first.Header)))
             return SaslStep.Fail("the client repeats another SCRAM header than it began with");
 
@@ -82,11 +85,6 @@ internal sealed class ScramExchange(ScramMechanism mechanism, string nonce) : IS
             : new SaslIdentity(Principal.Parse(_delegationToken.Owner), _delegationToken.ExpiresMs, IsByToken: true);
         return SaslStep.Complete(Utf8.GetBytes($"v={signature}"), identity);
     }
-
-    /// <summary>Checking only the end of the nonce, as some servers did, would accept a nonce that another server chose.</summary>
-    private string ExplainNonce(string received) => received.EndsWith(_combinedNonce, StringComparison.Ordinal)
-        ? "the client repeats its nonce twice, as librdkafka before 2.6.1 does: update the client"
-        : "the client repeats another nonce than the server's";
 
     private static string? ValueOf(string key, string part) => part.StartsWith(key, StringComparison.Ordinal) ? part[key.Length..] : null;
 
