@@ -151,6 +151,7 @@ public sealed class LoginTests
         time.Advance(TimeSpan.FromMilliseconds(1_100));
         await client.SendAsync(new ApiVersionsRequest(), 0);
         await client.AssertClosedAsync();
+        Assert.Contains("it did not log in again before", broker.Log, StringComparison.Ordinal);
 
         using KafkaClient other = await ConnectAsync(broker);
         await LogInAsync(other, "right");

@@ -53,7 +53,7 @@ public sealed class ScramTests
         Assert.Contains("another nonce", Reply(nonce => "x" + nonce).Failure);
         Assert.Contains("another nonce", Reply(nonce => ScramClient.Nonce + ScramClient.Nonce + nonce).Failure);
         Assert.Contains("another nonce", Reply(nonce => nonce + "x").Failure);
-        Assert.Contains("another nonce", Reply(_ => "server").Failure);
+        Assert.Contains("another nonce", Reply(_ => "server").TextForClient);
 
         static SaslStep Reply(Func<string, string> change) =>
             new ScramClient(ScramMechanism.Sha256, "alice", "pw") { ChangeNonce = change }
@@ -162,7 +162,7 @@ public sealed class ScramTests
         string password = Convert.ToBase64String(Users.TokenHmac(TestUsers.TokenKey, "id1"));
         SaslStep last = LogIn(users, 500, password, isToken: true);
         Assert.Equal(new SaslIdentity(Principal.OfUser("alice"), 500, IsByToken: true), last.Identity);
-        Assert.NotNull(LogIn(users, 501, password, isToken: true).Failure);
+        Assert.True(LogIn(users, 501, password, isToken: true) is { Failure: "token 'id1' has expired", TextForClient: null });
         Assert.NotNull(LogIn(users, 0, password + "x", isToken: true).Failure);
         Assert.NotNull(LogIn(users, 0, password, isToken: false).Failure);
         Assert.NotNull(LogIn(new TestUsers(), 0, password, isToken: true).Failure);
@@ -170,6 +170,21 @@ public sealed class ScramTests
         static SaslStep LogIn(TestUsers users, long nowMs, string password, bool isToken) =>
             new ScramClient(ScramMechanism.Sha512, "id1", password) { IsToken = isToken }
                 .LogIn(new ScramExchange(ScramMechanism.Sha512, "server"), users.At(nowMs));
+    }
+
+    [Fact]
+    public void Only_the_log_tells_of_a_wrong_mechanism_or_a_missing_key_for_tokens()
+    {
+        ScramClient alice = new(ScramMechanism.Sha512, "alice", "pw");
+        SaslStep step = alice.LogIn(new ScramExchange(ScramMechanism.Sha512, "server"), Accounts.At(0));
+        Assert.Equal("user 'alice' has a password only for SCRAM-SHA-256", step.Failure);
+        Assert.Null(step.TextForClient);
+
+        ScramClient program = new(ScramMechanism.Sha512, "id1", "pw") { IsToken = true };
+        Users keyless = new(MetadataImage.Empty.Security, new LoginKeys("cluster"), nowMs: 0);
+        step = program.LogIn(new ScramExchange(ScramMechanism.Sha512, "server"), keyless);
+        Assert.Contains("this node has no delegation.token.secret.key", step.Failure);
+        Assert.Null(step.TextForClient);
     }
 
     [Fact]

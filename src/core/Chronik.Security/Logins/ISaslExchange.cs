@@ -47,6 +47,9 @@ internal sealed record SaslStep
 
     /// <summary>The login failed.</summary>
     public static SaslStep Fail(string failure, string? textForClient = null) => new() { Failure = failure, TextForClient = textForClient };
+
+    /// <summary>The login failed for a reason that the client gets, too. It must tell nothing about users or passwords.</summary>
+    public static SaslStep FailOpenly(string failure) => Fail(failure, $"Authentication failed: {failure}");
 }
 
 /// <summary>The result of a login.</summary>

@@ -121,6 +121,9 @@ internal sealed class SaslSession(SaslOptions options, Func<string> newNonce)
     {
         Invariant.Require(_state == State.Tokens);
         SaslStep step = _exchange!.Next(token, users);
+
+        // A token passes its checks for the clock skew after its end. Such a login would be closed at its first request, without a cause.
+        if (step.Identity?.ExpiresMs <= users.NowMs) step = SaslStep.FailOpenly("the token has expired");
         if (step.Identity is { } changed && Identity is { } before && changed.Principal != before.Principal)
         {
             string text = $"Cannot change principals during re-authentication from {Dotted(before)}: {Dotted(changed)}";
@@ -137,7 +140,7 @@ internal sealed class SaslSession(SaslOptions options, Func<string> newNonce)
         }
 
         if (step.Identity is not { } identity) return new SaslAnswer(KafkaError.None, null, step.Answer, LifetimeMs: 0);
-        long? lifetime = identity.ExpiresMs is { } expires ? Math.Max(0, expires - users.NowMs) : null;
+        long? lifetime = identity.ExpiresMs is { } expires ? expires - users.NowMs : null;
         long limit = options.MaxReauthMsOf(Mechanism!);
         if (limit > 0) lifetime = Math.Min(lifetime ?? long.MaxValue, limit);
         ExpiresMs = users.NowMs + lifetime;

@@ -28,15 +28,15 @@ internal sealed class ScramExchange(ScramMechanism mechanism, string nonce) : IS
         }
         catch (DecoderFallbackException)
         {
-            return SaslStep.Fail("the SCRAM message is not UTF-8");
+            return SaslStep.FailOpenly("the SCRAM message is not UTF-8");
         }
 
-        return _clientFirst is null ? Begin(message, users) : End(message, _clientFirst);
+        return _clientFirst is null ? Begin(message, users) : End(message, _clientFirst, users);
     }
 
     private SaslStep Begin(string message, Users users)
     {
-        if (ClientFirst.Parse(message) is not { } first) return SaslStep.Fail("the first SCRAM message is invalid");
+        if (ClientFirst.Parse(message) is not { } first) return SaslStep.FailOpenly("the first SCRAM message is invalid");
         if (first.AuthorizationId is { } other && other != first.User)
         {
             const string text = "Authentication failed: Client requested an authorization id that is different from username";
@@ -52,32 +52,32 @@ internal sealed class ScramExchange(ScramMechanism mechanism, string nonce) : IS
         return SaslStep.Continue(Utf8.GetBytes(_serverFirst));
     }
 
-    private SaslStep End(string message, ClientFirst first)
+    private SaslStep End(string message, ClientFirst first, Users users)
     {
         const string proofBegins = ",p=";
         int end = message.LastIndexOf(proofBegins, StringComparison.Ordinal);
         string[] parts = end < 0 ? [] : message[..end].Split(',');
         if (parts.Length < 2 || ValueOf("c=", parts[0]) is not { } header || ValueOf("r=", parts[1]) is not { } received)
-            return SaslStep.Fail("the last SCRAM message is invalid");
+            return SaslStep.FailOpenly("the last SCRAM message is invalid");
 
         // librdkafka before 2.6.1 puts its own nonce before the combined one. The proof covers the server's nonce in both forms.
         if (received != _combinedNonce && received != first.Nonce + _combinedNonce)
-            return SaslStep.Fail("the client repeats another nonce than the server's");
+            return SaslStep.FailOpenly("the client repeats another nonce than the server's");
         if (header != Convert.ToBase64String(Utf8.GetBytes(first.Header)))
-            return SaslStep.Fail("the client repeats another SCRAM header than it began with");
+            return SaslStep.FailOpenly("the client repeats another SCRAM header than it began with");
 
         ScramCredential credential = _credential!;
         byte[] authMessage = Utf8.GetBytes($"{first.Bare},{_serverFirst},{message[..end]}");
         byte[] proof = new byte[Scram.SizeOf(mechanism)];
         if (!Convert.TryFromBase64String(message[(end + proofBegins.Length)..], proof, out int length) || length != proof.Length)
-            return SaslStep.Fail("the proof in the last SCRAM message is invalid");
+            return SaslStep.FailOpenly("the proof in the last SCRAM message is invalid");
 
         // The proof is ClientKey XOR HMAC(StoredKey, AuthMessage), so another XOR recovers ClientKey. Its hash must be StoredKey.
         byte[] clientKey = Scram.Hmac(mechanism, credential.StoredKey.Span, authMessage);
         for (int i = 0; i < clientKey.Length; i++) clientKey[i] ^= proof[i];
         bool isProved = CryptographicOperations.FixedTimeEquals(Scram.Hash(mechanism, clientKey), credential.StoredKey.Span);
         if (!isProved || (first.IsToken && _delegationToken is null))
-            return SaslStep.Fail($"{(first.IsToken ? "token" : "user")} {SaslStep.Shown(first.User)} is unknown, or the password is wrong");
+            return SaslStep.Fail(first.IsToken ? users.WhyTokenFails(first.User) : users.WhyUserFails(first.User, mechanism));
 
         string signature = Convert.ToBase64String(Scram.Hmac(mechanism, credential.ServerKey.Span, authMessage));
         SaslIdentity identity = _delegationToken is null

@@ -55,6 +55,24 @@ internal sealed class Users(SecurityImage image, LoginKeys keys, long nowMs)
         return (Scram.CredentialOf(mechanism, Convert.ToBase64String(TokenHmac(keys.Tokens, id)), SaltOf(id)), token);
     }
 
+    /// <summary>Why a user's proof is refused. Only for the log, because it tells whether the user exists.</summary>
+    internal string WhyUserFails(string name, ScramMechanism mechanism)
+    {
+        ScramMechanism other = mechanism == ScramMechanism.Sha256 ? ScramMechanism.Sha512 : ScramMechanism.Sha256;
+        return !image.Credentials.ContainsKey(new ScramUser(name, mechanism)) && image.Credentials.ContainsKey(new ScramUser(name, other))
+            ? $"user {SaslStep.Shown(name)} has a password only for {Scram.NameOf(other)}"
+            : $"user {SaslStep.Shown(name)} is unknown, or the password is wrong";
+    }
+
+    /// <summary>Why the proof of a delegation token is refused. Only for the log, because it tells whether the token exists.</summary>
+    internal string WhyTokenFails(string id)
+    {
+        if (keys.Tokens is null) return $"token {SaslStep.Shown(id)} cannot be checked: this node has no delegation.token.secret.key";
+        return image.Tokens.TryGetValue(id, out DelegationToken? token) && token.ExpiresMs < NowMs
+            ? $"token {SaslStep.Shown(id)} has expired"
+            : $"token {SaslStep.Shown(id)} is unknown, or the password is wrong";
+    }
+
     private ScramCredential Invent(string name, ScramMechanism mechanism)
     {
         byte[] key = Scram.Hmac(mechanism, Encoding.UTF8.GetBytes(keys.Invention), Encoding.UTF8.GetBytes($"key of {name}"));

@@ -60,7 +60,13 @@ internal sealed class ClientLogin
     private long NowMs => Services.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>What to do with a request of a client that has logged in before.</summary>
-    public RequestVerdict Check(short apiKey) => _session.Check(apiKey, NowMs);
+    public RequestVerdict Check(short apiKey)
+    {
+        RequestVerdict verdict = _session.Check(apiKey, NowMs);
+        if (verdict == RequestVerdict.Close && _session.IsLoggedIn)
+            LogFailure("it did not log in again before its token or connections.max.reauth.ms ended its login");
+        return verdict;
+    }
 
     /// <summary>Serves the connection until the client has logged in. Returns false when the connection has to be closed.</summary>
     /// <param name="apiVersions">Clients ask for the API versions before they log in.</param>
