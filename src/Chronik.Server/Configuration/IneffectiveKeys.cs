@@ -69,7 +69,7 @@ internal sealed class IneffectiveKeys(ConfigurationLayers layers, ChronikOptions
         if (mechanism is not null && !ports.Any(port => HasMechanism(port, mechanism)))
             return $"{LoginReader.MechanismsName} does not have {mechanism}";
         return key.Name is LoginReader.JaasName or LoginReader.NodesMechanismName
-            ? "it serves only for this broker's own login on inter.broker.listener.name"
+            ? "it serves only for this broker's own login on inter.broker.listener.name, and for the authority of an issuer's https"
             : null;
     }
 

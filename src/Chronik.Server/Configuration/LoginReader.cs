@@ -76,7 +76,7 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
         catch (FormatException e)
         {
             if (forwards) throw new ChronikStartException($"{jaas.Full}: {e.Message}", e);
-            warnings.NoEffect(jaas.Full, $"this broker cannot log in on others with it: {e.Message}");
+            if (!bearer.NamesAuthorities(jaas)) warnings.NoEffect(jaas.Full, $"this broker cannot log in on others with it: {e.Message}");
             return null;
         }
     }
@@ -114,7 +114,7 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
             MaxReauthMsByMechanism = withOwnLimit.ToDictionary(
                 mechanism => mechanism, mechanism => keys.Number(name, ReauthName, mechanism)),
         };
-        return mechanisms.Contains(BearerExchange.Name) ? options with { Others = bearer.Read(name) } : options;
+        return mechanisms.Contains(BearerExchange.Name) ? options with { Others = bearer.Read(name, warnings) } : options;
     }
 
     private PrincipalMapper? Names(Listener listener)

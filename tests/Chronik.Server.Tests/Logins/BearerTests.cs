@@ -88,6 +88,23 @@ public sealed class BearerTests : IDisposable
         long? left = step.Identity?.ExpiresMs - DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         if (reason is null) Assert.InRange(left!.Value, 200_000, 300_000);
         else Assert.Contains(reason, step.Failure, StringComparison.Ordinal);
+
+        // The client gets the cause, but not the values that this node expects.
+        if (reason is not null) Assert.Contains(claim, step.TextForClient, StringComparison.Ordinal);
+        Assert.DoesNotMatch($"{Audience}|issuer.example", step.TextForClient ?? "");
+    }
+
+    [Fact]
+    public async Task A_client_whose_token_has_just_expired_is_told_so()
+    {
+        const string Skew = "chronik.broker.sasl.oauthbearer.clock.skew.seconds";
+        await using LoginHost broker = await LoginHost.StartAsync([.. Settings($"{_address}"), (Skew, "3600")]);
+        using KafkaClient client = await KafkaClient.ConnectAsync(broker.Host.KafkaEndpoints[0]);
+        await client.CallAsync(new SaslHandshakeRequest { Mechanism = "OAUTHBEARER" }, 1);
+        string token = Token(new() { ["sub"] = "dave", ["exp"] = DateTimeOffset.UtcNow.ToUnixTimeSeconds() - 5 });
+        SaslAuthenticateResponse answer = await client.CallAsync(new SaslAuthenticateRequest { AuthBytes = Message(token) }, 2);
+        Assert.Equal((short)KafkaError.SaslAuthenticationFailed, answer.ErrorCode);
+        Assert.Equal("Authentication failed: the token has expired", answer.ErrorMessage);
     }
 
     [Fact]

@@ -37,7 +37,11 @@ public sealed partial class LayeringTests
             "Chronik.Transactions", "Chronik.Storage", "Chronik.ObjectStore", "Chronik.Replication", "Chronik.Persistence", "Akka",
             "Akka.Persistence", "Akka.Remote", "Akka.Cluster", "Chronik.Schemas",
         ],
-        ["Chronik.Gateway"] = ["Chronik.Protocol", "Chronik.Security", "Chronik.Broker", "Akka", "Microsoft.IdentityModel.JsonWebTokens"],
+        ["Chronik.Gateway"] =
+        [
+            "Chronik.Protocol", "Chronik.Security", "Chronik.Broker", "Akka", "Microsoft.IdentityModel.JsonWebTokens",
+            "BouncyCastle.Cryptography",
+        ],
         ["Chronik.Http"] = ["Chronik.Gateway"],
         ["Chronik.Registry"] = ["Chronik.Http"],
         ["Chronik.WebConsole"] = ["Chronik.Admin", "Chronik.Http"],
@@ -55,7 +59,7 @@ public sealed partial class LayeringTests
         [
             "Chronik.Server", "Chronik.Client", "Akka", "Akka.Cluster", "Akka.Hosting", "Akka.Persistence", "Akka.Remote", "AWSSDK.S3",
             "AWSSDK.SecurityToken", "DnsClient", "Microsoft.IdentityModel.JsonWebTokens", "OpenTelemetry",
-            "OpenTelemetry.Exporter.OpenTelemetryProtocol",
+            "OpenTelemetry.Exporter.OpenTelemetryProtocol", "BouncyCastle.Cryptography",
             "OpenTelemetry.Exporter.Prometheus.AspNetCore", "DiffPlex", "MessagePack", "protobuf-net.Reflection",
         ],
         ["Chronik.Hosting"] = ["Chronik.Server", "Chronik.Akka"],

@@ -105,7 +105,7 @@ internal static class BrokerConfigTable
             "sasl.enabled.mechanisms", ConfigType.List, "SCRAM-SHA-512,SCRAM-SHA-256", null,
             "How clients may log in: SCRAM-SHA-512, SCRAM-SHA-256, PLAIN or OAUTHBEARER."),
         ReadOnlyKey("sasl.jaas.config", ConfigType.Password, "", null,
-            "The user and the password with which brokers log in to each other."),
+            "The login of brokers on each other. For OAUTHBEARER: ssl.truststore.location, the authorities of the issuer of tokens."),
         ReadOnlyKey(
             "sasl.mechanism.inter.broker.protocol", ConfigType.String, "",
             OneOf("", "SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN", "OAUTHBEARER", "GSSAPI"),

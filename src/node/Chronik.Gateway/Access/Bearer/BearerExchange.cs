@@ -23,7 +23,8 @@ internal sealed class BearerExchange(BearerKeys keys, BearerRules rules) : ISasl
     private static readonly JsonWebTokenHandler Handler = new();
 
     /// <summary>Only asymmetric algorithms: the keys are public, so with HMAC anybody could sign a token.</summary>
-    private static readonly string[] Algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
+    private static readonly string[] Algorithms =
+        ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", EdwardsKey.AlgorithmName];
 
     /// <inheritdoc/>
     public SaslStep Next(ReadOnlySpan<byte> token, Users users)
@@ -34,7 +35,7 @@ internal sealed class BearerExchange(BearerKeys keys, BearerRules rules) : ISasl
         string? auth = parts.FirstOrDefault(part => part.StartsWith(AuthKey, StringComparison.Ordinal))?[AuthKey.Length..];
         string[] header = parts[0].Split(',');
         if (header is not ["n", _, ""] || auth?.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) != true)
-            return SaslStep.Fail("the first OAUTHBEARER message is invalid");
+            return SaslStep.FailOpenly("the first OAUTHBEARER message is invalid");
         try
         {
             return Check(auth[Scheme.Length..].Trim(), header[1]);
@@ -42,7 +43,7 @@ internal sealed class BearerExchange(BearerKeys keys, BearerRules rules) : ISasl
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // Anybody can send a token. The library throws many kinds of exceptions for damaged ones, some only when a claim is read.
-            return SaslStep.Fail($"{NoToken} ({e.GetType().Name})");
+            return SaslStep.FailOpenly($"{NoToken} ({e.GetType().Name})");
         }
     }
 
@@ -57,9 +58,14 @@ internal sealed class BearerExchange(BearerKeys keys, BearerRules rules) : ISasl
 
     private SaslStep Check(string text, string authorizationId)
     {
-        if (!Handler.CanReadToken(text)) return SaslStep.Fail(NoToken);
+        if (!Handler.CanReadToken(text)) return SaslStep.FailOpenly(NoToken);
         JsonWebToken token = new(text);
-        BearerKeys.Loaded known = keys.GetOrWaitForKeys(token.Kid ?? "");
+        if (Array.IndexOf(Algorithms, token.Alg) < 0)
+            return SaslStep.FailOpenly($"the token's algorithm is {SaslStep.Shown(token.Alg ?? "")}, not {string.Join(", ", Algorithms)}");
+        string keyId = token.Kid ?? "";
+        BearerKeys.Loaded known = keys.GetOrWaitForKeys(keyId);
+        if (keyId.Length > 0 && !known.Has(keyId) && known.Skipped.FirstOrDefault(key => key.Id == keyId) is { } skipped)
+            return SaslStep.FailOpenly($"the token's key {SaslStep.Shown(keyId)} cannot be used: {skipped.Reason}");
         TokenValidationParameters wanted = new()
         {
             ValidIssuer = rules.Issuer,
@@ -72,31 +78,36 @@ internal sealed class BearerExchange(BearerKeys keys, BearerRules rules) : ISasl
         };
         TokenValidationResult result = Handler.ValidateTokenAsync(token, wanted).GetAwaiter().GetResult();
         if (!result.IsValid)
-        {
-            return DoubtAbout(token, known, result.Exception) is { } doubt
-                ? SaslStep.Undecided(doubt)
-                : SaslStep.Fail(WhyInvalid(result.Exception));
-        }
+            return DoubtAbout(token, known, result.Exception) is { } doubt ? SaslStep.Undecided(doubt) : Refuse(result.Exception);
 
         // The claim must be a string. Converting a list or an object to text would give many users the same name.
         token.TryGetPayloadValue(rules.NameClaim, out object? claim);
-        if (claim is not string user || user.Length == 0) return SaslStep.Fail($"the token has no subject ({rules.NameClaim})");
-        if (token.IssuedAt == DateTime.MinValue) return SaslStep.Fail("the token has no time of issue (iat)");
+        if (claim is not string user || user.Length == 0)
+            return SaslStep.FailOpenly($"the token has no subject ({rules.NameClaim})");
+        if (token.IssuedAt == DateTime.MinValue) return SaslStep.FailOpenly("the token has no time of issue (iat)");
         if (authorizationId.Length > 0 && authorizationId != $"a={user}")
-            return SaslStep.Fail("the client wants to act as another user than the token names");
+            return SaslStep.FailOpenly("the client wants to act as another user than the token names");
         long expires = new DateTimeOffset(token.ValidTo, TimeSpan.Zero).ToUnixTimeMilliseconds();
         return SaslStep.Complete([], new SaslIdentity(Principal.OfUser(user), expires));
     }
 
+    /// <summary>Anybody can send a token, so only the log gets the expected issuer and audiences.</summary>
+    private SaslStep Refuse(Exception? failure) => failure switch
+    {
+        SecurityTokenInvalidAudienceException => SaslStep.Fail(
+            $"the token is not for {string.Join(" or ", rules.Audiences)} (aud)",
+            "Authentication failed: the token is for another audience (aud)"),
+        SecurityTokenInvalidIssuerException => SaslStep.Fail(
+            $"the token is not from {rules.Issuer} (iss)", "Authentication failed: the token is from another issuer (iss)"),
+        _ => SaslStep.FailOpenly(WhyInvalid(failure)),
+    };
+
     /// <summary>The reason for a refusal. The exception's own message is not used, because it contains parts of the token.</summary>
-    private string WhyInvalid(Exception? failure) => failure switch
+    private static string WhyInvalid(Exception? failure) => failure switch
     {
         SecurityTokenExpiredException => "the token has expired",
         SecurityTokenNotYetValidException => "the token is not valid yet",
         SecurityTokenNoExpirationException => "the token has no time of expiry (exp)",
-        SecurityTokenInvalidAudienceException => $"the token is not for {string.Join(" or ", rules.Audiences)} (aud)",
-        SecurityTokenInvalidIssuerException => $"the token is not from {rules.Issuer} (iss)",
-        SecurityTokenInvalidAlgorithmException => "the token is signed with an algorithm that is not allowed",
         SecurityTokenSignatureKeyNotFoundException => "the token is signed with an unknown key",
         SecurityTokenInvalidSignatureException => "the token has no valid signature",
         _ => $"the token is invalid ({failure?.GetType().Name})",

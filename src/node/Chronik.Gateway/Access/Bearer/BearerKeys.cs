@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Chronik.Security;
 using Chronik.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
@@ -12,18 +13,22 @@ namespace Chronik.Gateway.Access;
 /// </summary>
 /// <param name="location">A JSON Web Key Set: file, https, or http on this machine.</param>
 /// <param name="time">The clock.</param>
-internal sealed class BearerKeys(Uri location, TimeProvider time)
+/// <param name="authorities">Those of the web server's certificate; null for those of the operating system.</param>
+internal sealed class BearerKeys(Uri location, TimeProvider time, TrustStore? authorities = null)
 {
+    private const string TrustAdvice = "Check the authority in the option ssl.truststore.location of the listener's sasl.jaas.config.";
     private const int BytesMax = 1 << 20;
 
     /// <summary>Clients can invent names of keys, and must not make this node ask for each of them.</summary>
     private static readonly TimeSpan UnknownKeyInterval = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
-    private static readonly HttpClient Http = new(new SocketsHttpHandler
+
+    private readonly HttpClient _http = new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
         Proxy = OutboundProxy.Default,
+        SslOptions = OutboundTls.Trusting(new ServerTrust(authorities, TrustAdvice)),
         PooledConnectionLifetime = TimeSpan.FromMinutes(1), // The issuer's address may change.
     })
     {
@@ -45,15 +50,23 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
     /// <summary>The longest pause after a failure.</summary>
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Loads the keys now and then again, until the node stops. Logs when failures begin and end.</summary>
+    /// <summary>Loads the keys now and then again, until the node stops. Logs skipped keys, and when failures begin and end.</summary>
     public async Task RefreshAsync(Action<LogLevel, string> log, CancellationToken stopping)
     {
         int failures = 0;
+        IReadOnlyList<SkippedKey> logged = [];
         while (!stopping.IsCancellationRequested)
         {
             await StartOrJoinLoad().ConfigureAwait(false);
             if (stopping.IsCancellationRequested) return;
             Loaded loaded = _loaded;
+            foreach (SkippedKey key in loaded.Skipped.Except(logged))
+            {
+                LogLevel level = key.IsForSignatures ? LogLevel.Warning : LogLevel.Information;
+                log(level, $"the key {SaslStep.Shown(key.Id)} of the issuer of tokens is skipped: {key.Reason}");
+            }
+
+            logged = loaded.Skipped;
             if (loaded.Problem is null && failures > 0) log(LogLevel.Information, $"the keys of {location} are loaded");
             if (loaded.Problem is not null && failures == 0)
             {
@@ -126,16 +139,16 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
         {
             string text = location.IsFile
                 ? await File.ReadAllTextAsync(location.LocalPath).ConfigureAwait(false)
-                : await Http.GetStringAsync(location).ConfigureAwait(false);
+                : await _http.GetStringAsync(location).ConfigureAwait(false);
 
-            IReadOnlyList<SecurityKey> keys = [.. new JsonWebKeySet(text).GetSigningKeys()];
+            (List<SecurityKey> keys, List<SkippedKey> skipped) = PublishedKeys.Read(text);
             string? problem = keys.Count > 0 ? null : $"{location} has no keys for signatures";
-            _loaded = new Loaded(keys.Count > 0 || ListsKeys(text) ? keys : _loaded.Keys, problem);
+            _loaded = new Loaded(keys.Count > 0 || ListsKeys(text) ? keys : _loaded.Keys, problem) { Skipped = skipped };
         }
         catch (Exception e)
         {
             // The library does not say what it throws for a damaged set, and no failure may end the timer.
-            _loaded = _loaded with { Problem = $"{location} cannot be read: {e.Message.ReplaceLineEndings(" ")}" };
+            _loaded = _loaded with { Problem = $"{location} cannot be read: {OutboundTls.ReasonOf(e)}" };
         }
     }
 
@@ -145,6 +158,8 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
     {
         /// <summary>True if the issuer was not asked for the wanted key, and may have published it since the last load.</summary>
         public bool MayBeOutdated { get; init; }
+
+        public IReadOnlyList<SkippedKey> Skipped { get; init; } = [];
 
         public bool Has(string keyId) => Keys.Any(key => key.KeyId == keyId);
     }
