@@ -46,16 +46,40 @@ public sealed class ScramTests
     }
 
     [Fact]
-    public void The_nonce_has_to_be_exactly_the_servers()
+    public void The_nonce_has_to_be_the_servers_or_that_of_an_old_librdkafka()
     {
         Assert.Null(Reply(nonce => nonce).Failure);
-        Assert.Contains("librdkafka before 2.6.1", Reply(nonce => ScramClient.Nonce + nonce).Failure);
+        Assert.NotNull(Reply(nonce => ScramClient.Nonce + nonce).Identity);
+        Assert.Contains("another nonce", Reply(nonce => "x" + nonce).Failure);
+        Assert.Contains("another nonce", Reply(nonce => ScramClient.Nonce + ScramClient.Nonce + nonce).Failure);
         Assert.Contains("another nonce", Reply(nonce => nonce + "x").Failure);
-        Assert.Contains("another nonce", Reply(_ => "server").Failure);
+        Assert.Contains("another nonce", Reply(_ => "server").TextForClient);
 
         static SaslStep Reply(Func<string, string> change) =>
             new ScramClient(ScramMechanism.Sha256, "alice", "pw") { ChangeNonce = change }
                 .LogIn(new ScramExchange(ScramMechanism.Sha256, "server"), Accounts.At(0));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(ScramClient.Nonce)]
+    public void A_recorded_login_fails_on_another_connection(string prefix)
+    {
+        ScramClient client = new(ScramMechanism.Sha256, "alice", "pw") { ChangeNonce = nonce => prefix + nonce };
+        ScramExchange recorded = new(ScramMechanism.Sha256, "server");
+        byte[] last = client.Last(recorded.Next(client.First(), Accounts.At(0)).Answer);
+        Assert.NotNull(recorded.Next(last, Accounts.At(0)).Identity);
+
+        string text = Encoding.UTF8.GetString(last);
+        Assert.Contains("another nonce", Replay(text).Failure);
+        Assert.Contains("password is wrong", Replay(text.Replace("client1server,", "client1later,")).Failure);
+
+        SaslStep Replay(string message)
+        {
+            ScramExchange later = new(ScramMechanism.Sha256, "later");
+            later.Next(client.First(), Accounts.At(0));
+            return later.Next(Encoding.UTF8.GetBytes(message), Accounts.At(0));
+        }
     }
 
     [Fact]
@@ -138,7 +162,7 @@ public sealed class ScramTests
         string password = Convert.ToBase64String(Users.TokenHmac(TestUsers.TokenKey, "id1"));
         SaslStep last = LogIn(users, 500, password, isToken: true);
         Assert.Equal(new SaslIdentity(Principal.OfUser("alice"), 500, IsByToken: true), last.Identity);
-        Assert.NotNull(LogIn(users, 501, password, isToken: true).Failure);
+        Assert.True(LogIn(users, 501, password, isToken: true) is { Failure: "token 'id1' has expired", TextForClient: null });
         Assert.NotNull(LogIn(users, 0, password + "x", isToken: true).Failure);
         Assert.NotNull(LogIn(users, 0, password, isToken: false).Failure);
         Assert.NotNull(LogIn(new TestUsers(), 0, password, isToken: true).Failure);
@@ -146,6 +170,21 @@ public sealed class ScramTests
         static SaslStep LogIn(TestUsers users, long nowMs, string password, bool isToken) =>
             new ScramClient(ScramMechanism.Sha512, "id1", password) { IsToken = isToken }
                 .LogIn(new ScramExchange(ScramMechanism.Sha512, "server"), users.At(nowMs));
+    }
+
+    [Fact]
+    public void Only_the_log_tells_of_a_wrong_mechanism_or_a_missing_key_for_tokens()
+    {
+        ScramClient alice = new(ScramMechanism.Sha512, "alice", "pw");
+        SaslStep step = alice.LogIn(new ScramExchange(ScramMechanism.Sha512, "server"), Accounts.At(0));
+        Assert.Equal("user 'alice' has a password only for SCRAM-SHA-256", step.Failure);
+        Assert.Null(step.TextForClient);
+
+        ScramClient program = new(ScramMechanism.Sha512, "id1", "pw") { IsToken = true };
+        Users keyless = new(MetadataImage.Empty.Security, new LoginKeys("cluster"), nowMs: 0);
+        step = program.LogIn(new ScramExchange(ScramMechanism.Sha512, "server"), keyless);
+        Assert.Contains("this node has no delegation.token.secret.key", step.Failure);
+        Assert.Null(step.TextForClient);
     }
 
     [Fact]

@@ -28,15 +28,15 @@ internal sealed class ScramExchange(ScramMechanism mechanism, string nonce) : IS
         }
         catch (DecoderFallbackException)
         {
-            return SaslStep.Fail("the SCRAM message is not UTF-8");
+            return SaslStep.FailOpenly("the SCRAM message is not UTF-8");
         }
 
-        return _clientFirst is null ? Begin(message, users) : End(message, _clientFirst);
+        return _clientFirst is null ? Begin(message, users) : End(message, _clientFirst, users);
     }
 
     private SaslStep Begin(string message, Users users)
     {
-        if (ClientFirst.Parse(message) is not { } first) return SaslStep.Fail("the first SCRAM message is invalid");
+        if (ClientFirst.Parse(message) is not { } first) return SaslStep.FailOpenly("the first SCRAM message is invalid");
         if (first.AuthorizationId is { } other && other != first.User)
         {
             const string text = "Authentication failed: Client requested an authorization id that is different from username";
@@ -52,29 +52,32 @@ internal sealed class ScramExchange(ScramMechanism mechanism, string nonce) : IS
         return SaslStep.Continue(Utf8.GetBytes(_serverFirst));
     }
 
-    private SaslStep End(string message, ClientFirst first)
+    private SaslStep End(string message, ClientFirst first, Users users)
     {
         const string proofBegins = ",p=";
         int end = message.LastIndexOf(proofBegins, StringComparison.Ordinal);
         string[] parts = end < 0 ? [] : message[..end].Split(',');
         if (parts.Length < 2 || ValueOf("c=", parts[0]) is not { } header || ValueOf("r=", parts[1]) is not { } received)
-            return SaslStep.Fail("the last SCRAM message is invalid");
-        if (received != _combinedNonce) return SaslStep.Fail(ExplainNonce(received));
+            return SaslStep.FailOpenly("the last SCRAM message is invalid");
+
+        // librdkafka before 2.6.1 puts its own nonce before the combined one. The proof covers the server's nonce in both forms.
+        if (received != _combinedNonce && received != first.Nonce + _combinedNonce)
+            return SaslStep.FailOpenly("the client repeats another nonce than the server's");
         if (header != Convert.ToBase64String(Utf8.GetBytes(first.Header)))
-            return SaslStep.Fail("the client repeats another SCRAM header than it began with");
+            return SaslStep.FailOpenly("the client repeats another SCRAM header than it began with");
 
         ScramCredential credential = _credential!;
         byte[] authMessage = Utf8.GetBytes($"{first.Bare},{_serverFirst},{message[..end]}");
         byte[] proof = new byte[Scram.SizeOf(mechanism)];
         if (!Convert.TryFromBase64String(message[(end + proofBegins.Length)..], proof, out int length) || length != proof.Length)
-            return SaslStep.Fail("the proof in the last SCRAM message is invalid");
+            return SaslStep.FailOpenly("the proof in the last SCRAM message is invalid");
 
         // The proof is ClientKey XOR HMAC(StoredKey, AuthMessage), so another XOR recovers ClientKey. Its hash must be StoredKey.
         byte[] clientKey = Scram.Hmac(mechanism, credential.StoredKey.Span, authMessage);
         for (int i = 0; i < clientKey.Length; i++) clientKey[i] ^= proof[i];
         bool isProved = CryptographicOperations.FixedTimeEquals(Scram.Hash(mechanism, clientKey), credential.StoredKey.Span);
         if (!isProved || (first.IsToken && _delegationToken is null))
-            return SaslStep.Fail($"{(first.IsToken ? "token" : "user")} {SaslStep.Shown(first.User)} is unknown, or the password is wrong");
+            return SaslStep.Fail(first.IsToken ? users.WhyTokenFails(first.User) : users.WhyUserFails(first.User, mechanism));
 
         string signature = Convert.ToBase64String(Scram.Hmac(mechanism, credential.ServerKey.Span, authMessage));
         SaslIdentity identity = _delegationToken is null
@@ -82,11 +85,6 @@ internal sealed class ScramExchange(ScramMechanism mechanism, string nonce) : IS
             : new SaslIdentity(Principal.Parse(_delegationToken.Owner), _delegationToken.ExpiresMs, IsByToken: true);
         return SaslStep.Complete(Utf8.GetBytes($"v={signature}"), identity);
     }
-
-    /// <summary>Checking only the end of the nonce, as some servers did, would accept a nonce that another server chose.</summary>
-    private string ExplainNonce(string received) => received.EndsWith(_combinedNonce, StringComparison.Ordinal)
-        ? "the client repeats its nonce twice, as librdkafka before 2.6.1 does: update the client"
-        : "the client repeats another nonce than the server's";
 
     private static string? ValueOf(string key, string part) => part.StartsWith(key, StringComparison.Ordinal) ? part[key.Length..] : null;
 
