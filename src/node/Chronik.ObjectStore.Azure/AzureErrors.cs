@@ -29,7 +29,7 @@ internal sealed class AzureErrors(AzureLocation location, string variable, TimeS
 
     /// <summary>A missing blob is an error only if it was deleted between a refused write and the comparison.</summary>
     private static bool IsTransient(RequestFailedException refused) =>
-        refused.Status is >= 500 or 408 or 429 or 0 || refused.ErrorCode is "BlobNotFound" or "Md5Mismatch";
+        ConnectionErrors.IsTransient(refused.Status) || refused.ErrorCode is "BlobNotFound" or "Md5Mismatch";
 
     private static string FirstLine(Exception failure) => failure.Message.Split('\n')[0].TrimEnd('\r', ' ', '.');
 

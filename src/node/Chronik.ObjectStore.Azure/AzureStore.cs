@@ -96,9 +96,9 @@ internal sealed class AzureStore : IVersionedStore, IScannedStore
                 };
             }
 
-            next = page.ContinuationToken;
+            next = string.IsNullOrEmpty(page.ContinuationToken) ? null : this.NextToken(next, page.ContinuationToken);
         }
-        while (!string.IsNullOrEmpty(next));
+        while (next is not null);
     }
 
     public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation)

@@ -71,7 +71,7 @@ internal sealed class FolderStore(string folder, IDisk disk) : IScannedStore
         }
     }, cancellation);
 
-    public bool Exists(string key, CancellationToken cancellation) => Call(() => File.Exists(PathOf(key)), cancellation);
+    public bool Exists(string key, CancellationToken cancellation) => Call(() => IsFile(PathOf(key)), cancellation);
 
     public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) => this.ListInOrder(prefix, cancellation);
 
@@ -95,7 +95,7 @@ internal sealed class FolderStore(string folder, IDisk disk) : IScannedStore
         cancellation.ThrowIfCancellationRequested();
         DeletionFailures.DeleteEach(keys.Select(PathOf), path => Call(() =>
         {
-            if (File.Exists(path)) disk.Delete(path);
+            if (IsFile(path)) disk.Delete(path);
             return true;
         }, cancellation));
         foreach (string prefix in keys.Select(PrefixOf).Distinct()) DeleteEmptyFolders(prefix);
@@ -120,6 +120,19 @@ internal sealed class FolderStore(string folder, IDisk disk) : IScannedStore
     }
 
     private static bool IsUnfinished(string key) => Path.GetFileName(key).StartsWith(UnfinishedPrefix, StringComparison.Ordinal);
+
+    /// <summary>File.Exists would also say false where the folder cannot be read.</summary>
+    private static bool IsFile(string path)
+    {
+        try
+        {
+            return !File.GetAttributes(path).HasFlag(FileAttributes.Directory);
+        }
+        catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return false;
+        }
+    }
 
     private static string PrefixOf(string key) => key[..Math.Max(0, key.LastIndexOf('/'))];
 
@@ -174,7 +187,6 @@ internal sealed class FolderStore(string folder, IDisk disk) : IScannedStore
     private IEnumerable<string> FilesBelow(string prefix)
     {
         string parent = Path.Combine(folder, prefix[..(prefix.LastIndexOf('/') + 1)]);
-        if (!Directory.Exists(parent)) return [];
         try
         {
             return Directory.EnumerateFiles(parent, "*", SearchOption.AllDirectories)
@@ -183,7 +195,7 @@ internal sealed class FolderStore(string folder, IDisk disk) : IScannedStore
         }
         catch (DirectoryNotFoundException) when (Directory.Exists(folder))
         {
-            return []; // Its last object has just been deleted.
+            return []; // The prefix has no objects. Directory.Exists would say the same of a folder that cannot be read.
         }
     }
 

@@ -17,6 +17,15 @@ internal static class StoreScans
     public static IEnumerable<StoredObject> Scan(this IObjectStore store, string prefix, CancellationToken cancellation) =>
         store is IScannedStore scanned ? scanned.ScanPages(prefix, cancellation) : store.List(prefix, cancellation);
 
+    /// <summary>Checks the token of a page that is not the last. Callers take an object that a list lacks for lost.</summary>
+    /// <exception cref="ObjectStoreException">The token does not lead to the next page.</exception>
+    public static string NextToken(this IScannedStore store, string? sent, string? received) =>
+        !string.IsNullOrEmpty(received) && received != sent
+            ? received
+            : throw new ObjectStoreException(
+                $"{store.Name}: the server cut a list of objects short, and gave no new token to continue it. Use a server that "
+                + "supports continuation tokens (in S3: ListObjectsV2).");
+
     /// <summary>S3's directory buckets, Azure's hierarchical namespaces and folders list in orders of their own.</summary>
     public static List<StoredObject> ListInOrder(this IScannedStore store, string prefix, CancellationToken cancellation) =>
         [.. store.ScanPages(prefix, cancellation).OrderBy(found => found.Key, StringComparer.Ordinal)];

@@ -147,7 +147,8 @@ internal sealed class S3Store : IVersionedStore, IScannedStore
                 };
             }
 
-            next = page.IsTruncated == true ? page.NextContinuationToken : null;
+            bool hasMore = page.IsTruncated ?? !string.IsNullOrEmpty(page.NextContinuationToken);
+            next = hasMore ? this.NextToken(next, page.NextContinuationToken) : null;
         }
         while (next is not null);
     }
@@ -171,8 +172,19 @@ internal sealed class S3Store : IVersionedStore, IScannedStore
         }
         catch (ObjectStoreException refused) when (RefusesBatchDelete(refused))
         {
-            DeletionFailures.DeleteEach(
-                keys, key => Call(() => _client.DeleteObjectAsync(_bucket, _prefix + key, cancellation).GetAwaiter().GetResult()));
+            DeletionFailures.DeleteEach(keys, key => DeleteOne(key, cancellation));
+        }
+    }
+
+    private void DeleteOne(string key, CancellationToken cancellation)
+    {
+        try
+        {
+            Call(() => _client.DeleteObjectAsync(_bucket, _prefix + key, cancellation).GetAwaiter().GetResult());
+        }
+        catch (ObjectStoreException missing) when (missing.InnerException is AmazonS3Exception { ErrorCode: "NoSuchKey" })
+        {
+            // Amazon reports success for a missing object, but not every server does.
         }
     }
 
@@ -240,10 +252,10 @@ internal sealed class S3Store : IVersionedStore, IScannedStore
     private static bool RefusesBatchDelete(ObjectStoreException refused) =>
         !refused.IsTransient && refused.InnerException is AmazonS3Exception and not DeleteObjectsException;
 
-    /// <summary>True if a retry may help. The status is 0 if the exception has none.</summary>
+    /// <summary>True if a retry may help.</summary>
     private static bool IsTransient(AmazonS3Exception refused) =>
-        (int)refused.StatusCode >= 500
-        || refused.StatusCode is HttpStatusCode.TooManyRequests or HttpStatusCode.Conflict or HttpStatusCode.RequestTimeout or 0;
+        refused.ErrorCode != "NotImplemented"
+        && (ConnectionErrors.IsTransient((int)refused.StatusCode) || refused.StatusCode == HttpStatusCode.Conflict);
 
     private string AdviceFor(AmazonS3Exception refused) => refused.ErrorCode switch
     {

@@ -11,6 +11,7 @@ public sealed class AzureStoreTests
     [InlineData(403, "AuthorizationPermissionMismatch", "Storage Blob Data Contributor", false)]
     [InlineData(409, "BlobArchived", "Rehydrate it", false)]
     [InlineData(404, "ResourceNotFound", "no (404 ResourceNotFound)", false)]
+    [InlineData(501, "NotImplemented", "no (501 NotImplemented)", false)]
     [InlineData(503, "ServerBusy", "no (503 ServerBusy)", true)]
     public void An_error_says_what_to_do_and_quotes_no_secret(int status, string code, string advice, bool isTransient)
     {
@@ -76,6 +77,15 @@ public sealed class AzureStoreTests
         });
         using AzureStore store = Open($"{server.Address}account");
         Assert.Equal(["a-1", "a/1"], store.List("a", default).Select(found => found.Key));
+    }
+
+    [Fact]
+    public void A_list_that_repeats_its_page_fails()
+    {
+        using FakeHttpServer server = new(_ => Page(Blob("p/a"), next: "same"));
+        using AzureStore store = Open($"{server.Address}account");
+        ObjectStoreException refused = Assert.Throws<ObjectStoreException>(() => store.Scan("", default).Take(10).ToList());
+        Assert.Contains("no new token", refused.Message);
     }
 
     [Fact]

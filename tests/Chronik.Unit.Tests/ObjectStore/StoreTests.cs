@@ -164,6 +164,7 @@ public sealed class StoreTests : IDisposable
     [InlineData(403, "SecondLevelDomainForbidden", "to s3://bucket/prefix, and the environment variable AWS_ENDPOINT_URL_S3", false)]
     [InlineData(403, "QuotaExceeded", "no (403 QuotaExceeded)", false)]
     [InlineData(403, "RequestTimeTooSkewed", "the clock of this machine is wrong", false)]
+    [InlineData(501, "NotImplemented", "no (501 NotImplemented)", false)]
     [InlineData(503, "SlowDown", "SlowDown", true)]
     [InlineData(409, "ConditionalRequestConflict", "ConditionalRequestConflict", true)]
     public void Errors_of_the_store_say_what_to_do(int status, string code, string message, bool isTransient)
@@ -191,19 +192,60 @@ public sealed class StoreTests : IDisposable
         Assert.False(store.TryCreate("a", "other"u8.ToArray(), default));
     }
 
-    [Fact]
-    public void Objects_are_deleted_one_by_one_where_a_server_refuses_many()
+    [Theory]
+    [InlineData(400, "MissingContentMD5")]
+    [InlineData(501, "NotImplemented")]
+    public void Objects_are_deleted_one_by_one_where_a_server_refuses_many(int status, string code)
     {
         List<string> deleted = [];
         using FakeS3 server = new(request =>
         {
-            if (request.HttpMethod != "DELETE") return (400, "<Error><Code>MissingContentMD5</Code><Message>no</Message></Error>");
-            deleted.Add(request.Url!.AbsolutePath);
+            if (request.HttpMethod != "DELETE") return (status, $"<Error><Code>{code}</Code><Message>no</Message></Error>");
+            if (request.Url!.AbsolutePath == "/bucket/prefix/missing") return (404, "<Error><Code>NoSuchKey</Code></Error>");
+            deleted.Add(request.Url.AbsolutePath);
             return (204, "");
         });
         using IObjectStore store = StoreLocation.Open($"{server.Address}bucket/prefix");
-        store.Delete(["a", "b"], default);
+        store.Delete(["a", "missing", "b"], default);
         Assert.Equal(["/bucket/prefix/a", "/bucket/prefix/b"], deleted);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("<NextContinuationToken></NextContinuationToken>")]
+    [InlineData("<NextContinuationToken>same</NextContinuationToken>")]
+    public void A_list_that_cannot_be_continued_fails(string token)
+    {
+        using FakeS3 server = new(_ => Page("a", $"<IsTruncated>true</IsTruncated>{token}"));
+        using IObjectStore store = StoreLocation.Open($"{server.Address}bucket/prefix");
+        ObjectStoreException refused = Assert.Throws<ObjectStoreException>(() => store.Scan("", default).Take(10).ToList());
+        Assert.Contains("no new token", refused.Message);
+    }
+
+    [Fact]
+    public void A_list_follows_a_token_unless_the_page_says_that_it_is_the_last()
+    {
+        using FakeS3 server = new(request => request.QueryString["continuation-token"] switch
+        {
+            null => Page("a", "<IsTruncated>true</IsTruncated><NextContinuationToken>2</NextContinuationToken>"),
+            "2" => Page("b", "<NextContinuationToken>3</NextContinuationToken>"),
+            _ => Page("c", "<IsTruncated>false</IsTruncated><NextContinuationToken>3</NextContinuationToken>"),
+        });
+        using IObjectStore store = StoreLocation.Open($"{server.Address}bucket/prefix");
+        Assert.Equal(["a", "b", "c"], store.List("", default).Select(found => found.Key));
+    }
+
+    /// <summary>A link to itself stands for a folder without permissions, which would not stop root.</summary>
+    [UnixFact]
+    public void A_folder_that_cannot_be_read_is_not_empty()
+    {
+        using IObjectStore store = StoreLocation.Open(_folder);
+        string loop = Path.Combine(_folder, "t");
+        File.CreateSymbolicLink(loop, loop);
+        Assert.Throws<ObjectStoreException>(() => store.List("t/", default));
+        Assert.Throws<ObjectStoreException>(() => store.Exists("t/a", default));
+        Assert.Throws<ObjectStoreException>(() => store.Delete(["t/a"], default));
+        File.Delete(loop);
     }
 
     [Theory]
@@ -300,4 +342,8 @@ public sealed class StoreTests : IDisposable
             held.ForEach(client => client.Dispose());
         }
     }
+
+    private static (int, string) Page(string key, string more) =>
+        (200, $"<ListBucketResult>{more}<Contents><Key>prefix/{key}</Key><LastModified>2026-01-01T00:00:00Z</LastModified></Contents>"
+            + "</ListBucketResult>");
 }
