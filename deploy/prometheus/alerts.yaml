@@ -1,5 +1,9 @@
-# Alerts by symptom. Each names the part of docs/troubleshooting.md that says what to do. severity: act on page at once, on ticket within
+# Alerts by symptom. Each names the part of the manual that says what to do. severity: act on page at once, on ticket within
 # a working day.
+#
+# The rules hold for several clusters, and for scrapes and evaluations up to a minute apart (docs/operate/monitoring.md):
+# - The labels instance, pod and node name a node. Any other label of a target may name its cluster, so every rule keeps it.
+# - With one scrape a minute, rate(...[1m]) has no value. Then irate takes the last two samples. A longer range would page for restarts.
 groups:
   - name: chronik
     rules:
@@ -12,12 +16,30 @@ groups:
           runbook: docs/troubleshooting.md#a-node-is-down
 
       - alert: ChronikBrokerNotLive
-        expr: max(chronik_cluster_brokers) > min(chronik_cluster_brokers_live)
+        expr: max without (instance, pod, node) (chronik_cluster_brokers) > min without (instance, pod, node) (chronik_cluster_brokers_live)
         for: 2m
         labels: {severity: page}
         annotations:
           summary: 'A broker of the cluster is not live'
           runbook: docs/troubleshooting.md#a-node-is-down
+
+      - alert: ChronikClustersMixed
+        expr: sum without (instance, pod, node) (chronik_cluster_controller) > 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: '{{ $value }} clusters have the same labels, so one can hide the alerts of another. Give each its own label'
+          runbook: docs/operate/monitoring.md#several-clusters
+
+      - alert: ChronikClusterSeenInPart
+        expr: >-
+          count without (instance, pod, node) (chronik_cluster_brokers_live)
+          < min without (instance, pod, node) (chronik_cluster_brokers_live)
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'Only {{ $value }} of the live nodes have these labels. The others have different ones, or are not scraped'
+          runbook: docs/operate/monitoring.md#several-clusters
 
       - alert: ChronikNodeStalled
         expr: chronik_node_unfit{reason="stalled"} == 1
@@ -68,7 +90,7 @@ groups:
           runbook: docs/troubleshooting.md#produce-is-refused-for-lack-of-room
 
       - alert: ChronikUnderReplicated
-        expr: sum(chronik_under_replicated_partitions) > 0
+        expr: sum without (instance, pod, node) (chronik_under_replicated_partitions) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -77,7 +99,7 @@ groups:
 
       # max_over_time bridges a change of the controller. A new node needs a while to get its replicas.
       - alert: ChronikTopicAtRisk
-        expr: max by (job, topic, loss, cure) (max_over_time(chronik_topic_at_risk[2m])) > 0
+        expr: max without (instance, pod, node) (max_over_time(chronik_topic_at_risk[3m])) > 0
         for: 30m
         labels: {severity: ticket}
         annotations:
@@ -85,7 +107,7 @@ groups:
           runbook: docs/troubleshooting.md#a-topic-is-at-risk
 
       - alert: ChronikUnderMinIsr
-        expr: sum(chronik_under_min_isr_partitions) > 0
+        expr: sum without (instance, pod, node) (chronik_under_min_isr_partitions) > 0
         for: 1m
         labels: {severity: page}
         annotations:
@@ -95,7 +117,9 @@ groups:
       # Each node counts for the whole cluster, and one that is cut off counts too many. The second metric stands in while all nodes are
       # starting.
       - alert: ChronikPartitionWithoutLeader
-        expr: (min(chronik_cluster_partitions_offline) or max(chronik_partitions_leaderless)) > 0
+        expr: >-
+          (min without (instance, pod, node) (chronik_cluster_partitions_offline)
+          or max without (instance, pod, node) (chronik_partitions_leaderless)) > 0
         for: 1m
         labels: {severity: page}
         annotations:
@@ -133,7 +157,9 @@ groups:
           runbook: docs/troubleshooting.md#records-were-set-aside
 
       - alert: ChronikElectionStorm
-        expr: sum(rate(chronik_raft_election_count[5m])) / sum(chronik_raft_leader_count) > 0.005
+        expr: >-
+          sum without (instance, pod, node) (rate(chronik_raft_election_count[5m]))
+          / sum without (instance, pod, node, node_id) (chronik_raft_leader_count) > 0.005
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -165,7 +191,7 @@ groups:
           runbook: docs/troubleshooting.md#a-disk-is-slow
 
       - alert: ChronikSyncSlow
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(chronik_wal_sync_duration_seconds_bucket[5m]))) > 0.1
+        expr: histogram_quantile(0.99, rate(chronik_wal_sync_duration_seconds_bucket[5m])) > 0.1
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -197,7 +223,9 @@ groups:
           runbook: docs/troubleshooting.md#a-memory-account-is-full
 
       - alert: ChronikMemoryAccountNearRefusal
-        expr: chronik_memory_used_bytes{account=~"key-index|schedules|schemas|producers|shares|offsets|transactions"} / chronik_memory_limit_bytes > 0.7
+        expr: >-
+          chronik_memory_used_bytes{account=~"key-index|schedules|schemas|producers|shares|offsets|transactions"}
+          / chronik_memory_limit_bytes > 0.7
         for: 1m
         labels: {severity: ticket}
         annotations:
@@ -253,7 +281,7 @@ groups:
           runbook: docs/troubleshooting.md#an-erasure-is-overdue
 
       - alert: ChronikBackupLacksTopics
-        expr: max by (job) (chronik_remote_uncopied_topics) > 0
+        expr: max without (instance, pod, node) (chronik_remote_uncopied_topics) > 0
         for: 1h
         labels: {severity: ticket}
         annotations:
@@ -261,7 +289,7 @@ groups:
           runbook: docs/troubleshooting.md#the-backup-lacks-topics-or-objects
 
       - alert: ChronikThrottled
-        expr: sum by (instance) (rate(chronik_gateway_throttled_total{reason="memory"}[5m])) > 1
+        expr: rate(chronik_gateway_throttled_total{reason="memory"}[5m]) > 1
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -269,7 +297,7 @@ groups:
           runbook: docs/troubleshooting.md#clients-are-throttled
 
       - alert: ChronikDispatcherSaturated
-        expr: histogram_quantile(0.9, sum by (instance, le) (rate(chronik_dispatcher_delay_seconds_bucket[5m]))) > 0.1
+        expr: histogram_quantile(0.9, rate(chronik_dispatcher_delay_seconds_bucket[5m])) > 0.1
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -286,7 +314,7 @@ groups:
       # It rests on time, because a lag in records also counts the billion offsets that a restore skips.
       # max_over_time bridges a scrape without the series, such as the first after the group's coordinator has moved.
       - alert: ChronikGroupStuck
-        expr: max by (job, group, topic) (max_over_time(chronik_group_stalled_seconds[2m])) > 600
+        expr: max without (instance, pod, node) (max_over_time(chronik_group_stalled_seconds[3m])) > 600
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -295,15 +323,15 @@ groups:
 
       # The series is 0 during a deployment, however many rebalances that takes.
       - alert: ChronikGroupRebalancing
-        expr: max by (job, group) (max_over_time(chronik_group_rebalance_repeats[1m])) > 0
-        for: 3m
+        expr: max without (instance, pod, node) (max_over_time(chronik_group_rebalance_repeats[2m])) > 0
+        for: 4m
         labels: {severity: ticket}
         annotations:
           summary: 'The group {{ $labels.group }} rebalances again and again; chronik group describe names the client'
           runbook: docs/troubleshooting.md#a-group-rebalances-again-and-again
 
       - alert: ChronikTransactionStaysOpen
-        expr: max by (job) (chronik_transactions_oldest_age_seconds) > 300
+        expr: max without (instance, pod, node) (chronik_transactions_oldest_age_seconds) > 300
         for: 1m
         labels: {severity: ticket}
         annotations:
@@ -312,7 +340,7 @@ groups:
 
       # It rests on the time of the last drop. An increase of the count would miss a group whose series begins above 0.
       - alert: ChronikGroupDropsRecords
-        expr: time() - max by (job, group, topic) (max_over_time(chronik_group_last_drop_timestamp_seconds[1h])) < 3600
+        expr: time() - max without (instance, pod, node) (max_over_time(chronik_group_last_drop_timestamp_seconds[1h])) < 3600
         labels: {severity: ticket}
         annotations:
           summary: 'The group {{ $labels.group }} has dropped failed or expired records of {{ $labels.topic }}'
@@ -320,26 +348,33 @@ groups:
 
       # A new leader has no series until its first check of retention.
       - alert: ChronikGroupHoldsRecords
-        expr: max by (job, group, topic) (max_over_time(chronik_group_held_bytes[15m])) > 0
+        expr: max without (instance, pod, node) (max_over_time(chronik_group_held_bytes[15m])) > 0
         labels: {severity: ticket}
         annotations:
           summary: 'The group {{ $labels.group }} keeps records of {{ $labels.topic }} beyond their retention'
           runbook: docs/troubleshooting.md#a-group-holds-records-back
 
       - alert: ChronikNewDeadLetters
-        expr: sum by (job) (increase(chronik_dead_letters_written_total[15m])) > 0
+        expr: sum without (instance, pod, node) (increase(chronik_dead_letters_written_total[15m])) > 0
         labels: {severity: ticket}
         annotations:
           summary: 'Records have failed and become dead letters; chronik cluster status names the groups'
           runbook: docs/troubleshooting.md#a-group-has-dead-letters
 
       # An election or a restart causes these errors for seconds. The least rate keeps one retrying client of an idle cluster out.
+      # "and" drops a series that has ended, whose last rate irate would repeat.
       - alert: ChronikClientErrors
         expr: >-
-          sum by (job, api, error) (rate(chronik_gateway_partition_results_total{
-            error=~"NotLeaderOrFollower|LeaderNotAvailable|NotEnoughReplicas.*|RequestTimedOut|KafkaStorageError|UnknownServerError"
-          }[1m])) > 0.2
-          > on (job, api) group_left 0.05 * sum by (job, api) (rate(chronik_gateway_partition_results_total[1m]))
+          sum without (instance, pod, node) (
+            (rate(chronik_gateway_partition_results_total[1m]) or irate(chronik_gateway_partition_results_total[3m]))
+            and chronik_gateway_partition_results_total{
+              error=~"NotLeaderOrFollower|LeaderNotAvailable|NotEnoughReplicas.*|RequestTimedOut|KafkaStorageError|UnknownServerError"
+            }
+          ) > 0.2
+          > ignoring (error) group_left 0.05 * sum without (instance, pod, node, error) (
+            (rate(chronik_gateway_partition_results_total[1m]) or irate(chronik_gateway_partition_results_total[3m]))
+            and chronik_gateway_partition_results_total
+          )
         for: 5m
         labels: {severity: page}
         annotations:
@@ -348,10 +383,10 @@ groups:
 
       - alert: ChronikClientsRefused
         expr: >-
-          sum by (job, api, error) (rate(chronik_gateway_partition_results_total{
+          sum without (instance, pod, node) (rate(chronik_gateway_partition_results_total{
             error!~"None|NotLeaderOrFollower|LeaderNotAvailable|NotEnoughReplicas.*|RequestTimedOut|KafkaStorageError|UnknownServerError"
           }[5m])) > 0.2
-          > on (job, api) group_left 0.05 * sum by (job, api) (rate(chronik_gateway_partition_results_total[5m]))
+          > ignoring (error) group_left 0.05 * sum without (instance, pod, node, error) (rate(chronik_gateway_partition_results_total[5m]))
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -359,7 +394,12 @@ groups:
           runbook: docs/troubleshooting.md#clients-get-errors
 
       - alert: ChronikProduceSlow
-        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(chronik_gateway_latency_seconds_bucket{api="Produce"}[1m]))) > 1
+        expr: >-
+          histogram_quantile(0.99,
+            (rate(chronik_gateway_latency_seconds_bucket{api="Produce"}[1m])
+            or irate(chronik_gateway_latency_seconds_bucket{api="Produce"}[3m]))
+            and chronik_gateway_latency_seconds_bucket{api="Produce"}
+          ) > 1
         for: 10m
         labels: {severity: page}
         annotations:
@@ -369,10 +409,12 @@ groups:
       # A demoted or drained node leads nothing. A topic that falls silent looks the same, so this does not page.
       - alert: ChronikNodeWithoutWrites
         expr: >-
-          rate(chronik_gateway_requests_total{api="Produce"}[2m]) == 0
+          rate(chronik_gateway_requests_total{api="Produce"}[3m]) == 0
           and rate(chronik_gateway_requests_total{api="Produce"}[1h]) > 1
-          and on (job, instance) chronik_raft_leader_count > 0
-          and on (job) count by (job) (rate(chronik_gateway_requests_total{api="Produce"}[2m]) > 1) > 1
+          and ignoring (api, node_id, otel_scope_name) chronik_raft_leader_count > 0
+          and ignoring (instance, pod, node) count without (instance, pod, node) (
+            rate(chronik_gateway_requests_total{api="Produce"}[3m]) > 1
+          ) > 1
         for: 5m
         labels: {severity: ticket}
         annotations:

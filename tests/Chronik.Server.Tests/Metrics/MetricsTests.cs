@@ -253,7 +253,8 @@ public sealed class MetricsTests
         page.Append(CultureInfo.InvariantCulture, $"\n## Per topic\n\n{Head}").AppendJoin("", TopicSeries.All.Select(Row));
         page.Append(CultureInfo.InvariantCulture, $"""
 
-            Sum the nodes: `sum by (topic) (rate(chronik_topic_received_bytes_total[5m]))`. These metrics are only at `/metrics`.
+            Sum the nodes: `sum without (instance, pod, node) (rate(chronik_topic_received_bytes_total[5m]))`.
+            These metrics are only at `/metrics`.
 
             - **A node exports at most {TopicSeries.TopicsMax} topics:** the counters of those with the most recent traffic, and the sizes
               of the largest. A counter goes on counting while its topic is left out.
@@ -268,7 +269,7 @@ public sealed class MetricsTests
 
             These metrics cover consumer, share and streams groups. They are only at `/metrics`, and are not sent with OTLP.
 
-            - **Only a group's coordinator exports it.** That node can change, so query with `max by (group, topic)`.
+            - **Only a group's coordinator exports it.** That node can change, so query with `max without (instance, pod, node)`.
             - **A scrape shows what the scrape before it measured.** So the first one shows no group, and so does the first after
               a pause of {GroupLags.ValidFor.TotalMinutes} minutes.
             - **A node exports at most {GroupSeries.PairsMax} pairs** of a group and a topic: first those with recent drops, then

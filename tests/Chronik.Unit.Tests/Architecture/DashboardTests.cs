@@ -13,8 +13,8 @@ public sealed partial class DashboardTests
     private const string Alerts = "deploy/prometheus/alerts.yaml";
     private const string Runbook = "docs/troubleshooting.md";
 
-    /// <summary>Labels that Prometheus adds to every series.</summary>
-    private static readonly string[] Given = ["instance", "job"];
+    /// <summary>Labels that Prometheus, its discovery in Kubernetes, and the exporter add to every series.</summary>
+    private static readonly string[] Given = ["instance", "job", "pod", "node", "otel_scope_name"];
 
     [Fact]
     public void The_dashboard_uses_only_metrics_that_exist()
@@ -52,11 +52,38 @@ public sealed partial class DashboardTests
         Assert.All(targets, target => Assert.True(target.GetProperty("instant").GetBoolean()));
     }
 
+    /// <summary>Unless a query has an interval, Grafana assumes a scrape every 15 s, and takes rates over one minute.</summary>
+    [Fact]
+    public void The_dashboard_shows_one_cluster_and_needs_one_scrape_a_minute()
+    {
+        using JsonDocument document = JsonDocument.Parse(Repository.Read(Dashboard));
+        IEnumerable<JsonElement> targets = document.RootElement.GetProperty("panels").EnumerateArray()
+            .Where(panel => panel.TryGetProperty("targets", out _)).SelectMany(panel => panel.GetProperty("targets").EnumerateArray());
+        foreach (JsonElement target in targets)
+        {
+            string expression = target.GetProperty("expr").GetString()!;
+            foreach (Match selector in Selector().Matches(expression)) Assert.Contains("${cluster:raw}", selector.Value);
+            if (expression.Contains("rate(", StringComparison.Ordinal)) Assert.Equal("1m", target.GetProperty("interval").GetString());
+        }
+    }
+
+    [Fact]
+    public void Every_alert_has_an_example_and_a_healthy_counterpart()
+    {
+        List<(string Name, Dictionary<string, string> Rule)> rules = Rules();
+        Repository.Empty(
+            rules.Select(rule => rule.Name).Except(AlertExamples.Read().SelectMany(AlertExamples.Firing)),
+            "Alerts that fire in no example of the files *-alerts.yaml:");
+        Repository.Empty(
+            rules.SelectMany(rule => Selector().Matches(rule.Rule["expr"]).Select(match => match.Groups[1].Value))
+                .Except(AlertExamples.HealthyNode.Keys.Select(series => series.Split('{')[0])),
+            "Metrics that healthy-node.yaml lacks:");
+    }
+
     [Fact]
     public void The_alerts_use_only_metrics_that_exist_and_say_what_to_do()
     {
-        HashSet<string> anchors = Repository.Lines(Runbook).Where(l => l.StartsWith("## ", StringComparison.Ordinal))
-            .Select(l => l[3..].ToLowerInvariant().Replace(",", "", StringComparison.Ordinal).Replace(' ', '-')).ToHashSet();
+        HashSet<string> parts = [.. PartsOf(Runbook), .. PartsOf("docs/operate/monitoring.md")];
         List<(string Name, Dictionary<string, string> Rule)> rules = Rules();
         List<string> wrong = new();
         Assert.True(rules.Count >= 12);
@@ -65,8 +92,7 @@ public sealed partial class DashboardTests
             if (!rule.TryGetValue("expr", out string? expression)) wrong.Add($"{name} has no expression");
             else Check(expression, $"{Alerts}: {name}", wrong);
             string runbook = rule.GetValueOrDefault("runbook", "");
-            if (!runbook.StartsWith(Runbook + "#", StringComparison.Ordinal) || !anchors.Contains(runbook[(Runbook.Length + 1)..]))
-                wrong.Add($"{name} does not say what to do: '{runbook}' is no part of {Runbook}");
+            if (!parts.Contains(runbook)) wrong.Add($"{name} does not say what to do: '{runbook}' is no part of the manual");
             if (!rule.ContainsKey("summary") || !rule.ContainsKey("labels")) wrong.Add($"{name} lacks a summary or a severity");
         }
 
@@ -84,6 +110,10 @@ public sealed partial class DashboardTests
             select $"{file}: {match.Value}";
         Repository.Empty(wrong, "Metrics that do not exist:");
     }
+
+    private static IEnumerable<string> PartsOf(string page) =>
+        Repository.Lines(page).Where(l => l.StartsWith("## ", StringComparison.Ordinal))
+            .Select(l => page + "#" + l[3..].ToLowerInvariant().Replace(",", "", StringComparison.Ordinal).Replace(' ', '-'));
 
     /// <summary>Checks every metric in an expression, and returns the labels that its result may have.</summary>
     private static HashSet<string> Check(string expression, string where, List<string> wrong)

@@ -1,3 +1,6 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
 namespace Chronik.Architecture.Tests;
 
 /// <summary>Checks the files for Prometheus with its own tool; DashboardTests only checks the names in them.</summary>
@@ -14,17 +17,30 @@ public sealed class PromtoolTests
     }
 
     [PromtoolTheory]
-    [InlineData("queue-alerts.yaml")]
-    [InlineData("group-alerts.yaml")]
-    [InlineData("wal-alerts.yaml")]
-    [InlineData("import-alerts.yaml")]
-    [InlineData("client-alerts.yaml")]
-    [InlineData("leader-alerts.yaml")]
-    [InlineData("unfit-alerts.yaml")]
-    public void Alerts_fire_and_end_as_their_examples_say(string file)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void Alerts_fire_and_end_as_their_examples_say(bool onceAMinute, bool besideHealthyCluster)
     {
-        string examples = Path.Combine(Repository.Root, "tests/Chronik.Unit.Tests/Architecture", file);
-        (int code, string? output) = Promtool.Run("", "test", "rules", examples);
-        Assert.True(code == 0, output);
+        List<JsonNode> examples = AlertExamples.Read();
+        if (onceAMinute) examples.ForEach(AlertExamples.ScrapeOnceAMinute);
+        if (besideHealthyCluster) examples.ForEach(AlertExamples.AddHealthyCluster);
+        Dictionary<string, object> tests = new()
+        {
+            ["rule_files"] = new[] { Path.Combine(Repository.Root, "deploy/prometheus/alerts.yaml") },
+            ["evaluation_interval"] = "1m",
+            ["tests"] = examples,
+        };
+        string file = Path.GetTempFileName();
+        try
+        {
+            File.WriteAllText(file, JsonSerializer.Serialize(tests));
+            (int code, string? output) = Promtool.Run("", "test", "rules", file);
+            Assert.True(code == 0, output);
+        }
+        finally
+        {
+            File.Delete(file);
+        }
     }
 }

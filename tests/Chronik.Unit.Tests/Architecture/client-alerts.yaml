@@ -35,10 +35,30 @@ tests:
       - {series: 'chronik_gateway_requests_total{job="chronik", instance="b", api="Produce"}', values: 0+300x90}
       - {series: 'chronik_gateway_requests_total{job="chronik", instance="c", api="Produce"}', values: 0+300x60 18000x30}
       - {series: 'chronik_gateway_requests_total{job="chronik", instance="d", api="Produce"}', values: 0+300x60 18000x30}
-      - {series: 'chronik_raft_leader_count{job="chronik", instance="c"}', values: 5x90}
-      - {series: 'chronik_raft_leader_count{job="chronik", instance="d"}', values: 5x60 0x30}
+      - {series: 'chronik_raft_leader_count{job="chronik", instance="c", node_id="3", otel_scope_name="Chronik.Partitions"}', values: 5x90}
+      - {series: 'chronik_raft_leader_count{job="chronik", instance="d", node_id="4"}', values: 5x60 0x30}
     promql_expr_test:
       - {eval_time: 29m, expr: *firing, exp_samples: []}
       - eval_time: 40m
         expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
         exp_samples: [{labels: '{alertname="ChronikNodeWithoutWrites", instance="c"}', value: 1}]
+
+  # All writes of the cluster stop in minute 30.
+  - interval: 1m
+    input_series:
+      - {series: 'chronik_gateway_requests_total{job="chronik", instance="a", api="Produce"}', values: 0+600x30 18000x15}
+      - {series: 'chronik_raft_leader_count{job="chronik", instance="a"}', values: 5x45}
+    promql_expr_test:
+      - {eval_time: 40m, expr: *firing, exp_samples: []}
+
+  # Two nodes restart, and each fails writes for a minute and a half. Node b stops while it fails them.
+  - interval: 15s
+    input_series:
+      - {series: 'chronik_gateway_partition_results_total{job="chronik", instance="a", api="Produce", error="None"}', values: 0+400x60}
+      - series: 'chronik_gateway_partition_results_total{job="chronik", instance="a", api="Produce", error="NotLeaderOrFollower"}'
+        values: 0+100x6 600x54
+      - series: 'chronik_gateway_partition_results_total{job="chronik", instance="b", api="Produce", error="NotLeaderOrFollower"}'
+        values: 0x13 100+100x5 stale
+    promql_expr_test:
+      - {eval_time: 6m, expr: *firing, exp_samples: []}
+      - {eval_time: 7m, expr: *firing, exp_samples: []}

@@ -12,7 +12,7 @@ tests:
       - eval_time: 25m
         alertname: ChronikPartitionWithoutLeader
         exp_alerts: &two
-          - exp_labels: {severity: page}
+          - exp_labels: {severity: page, job: chronik}
             exp_annotations: {summary: 2 partitions have no known leader, runbook: docs/troubleshooting.md#a-partition-has-no-leader}
 
   # Nodes of an older version.
