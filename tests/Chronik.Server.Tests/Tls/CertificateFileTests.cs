@@ -102,6 +102,27 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
+    public void A_keystore_without_a_key_takes_the_one_beside_it_also_in_a_renewal()
+    {
+        _port.Write("tls.key", Broker.KeyPem);
+        _port.Open(Broker.Pem + Middle.Pem.TrimEnd(), Root.Pem);
+        Assert.Equal("CN=broker", Subject());
+
+        // The new certificate waits for its key, which arrives later.
+        TestCertificate renewed = Middle.Sign("renewed");
+        _port.Renew("own.pem", renewed.Pem + Middle.Pem);
+        Assert.Equal("CN=broker", Subject());
+        _port.Renew("tls.key", renewed.KeyPem);
+        Assert.Equal("CN=renewed", Subject());
+
+        _port.Write("tls.key", "-----BEGIN PRIVATE KEY-----");
+        _port.Open(KeyStore, Root.Pem);
+        Assert.Equal("CN=broker", Subject());
+
+        string Subject() => _port.AsServer().ServerCertificateContext!.TargetCertificate.Subject;
+    }
+
+    [Fact]
     public void A_keystore_that_cannot_be_used_is_refused_with_the_real_reason()
     {
         string oldKey = "-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\nAAAA\n"

@@ -17,6 +17,7 @@ internal sealed class CertificateStore : IDisposable
 {
     private const int NoticeDays = 30;
     private const int AlarmDays = 7;
+    private const string KeyFileName = "tls.key";
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
@@ -164,7 +165,16 @@ internal sealed class CertificateStore : IDisposable
     }
 
     private static (byte[] KeyStore, byte[]? TrustStore) ReadFiles(CertificateFiles files) =>
-        (Read(files.KeyStore), files.TrustStore is { } trusted ? Read(trusted) : null);
+        (ReadKeyStore(files.KeyStore), files.TrustStore is { } trusted ? Read(trusted) : null);
+
+    /// <summary>A PEM file without a private key gets the one beside it. Kubernetes' TLS secrets have these two files.</summary>
+    private static byte[] ReadKeyStore(string file)
+    {
+        byte[] content = Read(file);
+        bool lacksKey = content.AsSpan().IndexOf("-----BEGIN "u8) >= 0 && content.AsSpan().IndexOf("PRIVATE KEY-----"u8) < 0;
+        string keyFile = Path.Combine(Path.GetDirectoryName(file) ?? string.Empty, KeyFileName);
+        return lacksKey && System.IO.File.Exists(keyFile) ? [.. content, (byte)'\n', .. Read(keyFile)] : content;
+    }
 
     private static byte[] Read(string file)
     {
