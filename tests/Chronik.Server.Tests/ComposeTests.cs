@@ -33,6 +33,19 @@ public sealed class ComposeTests
         Assert.Equal(Store, options.ObjectStore!.Location);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Containers_have_a_listener_of_their_own_and_ports_are_published_only_on_loopback(int node)
+    {
+        IEnumerable<string> listeners =
+            OptionsOf(node, []).Kafka.Select(one => $"{one.Endpoint} as {one.Info.AdvertisedHost}:{one.Info.AdvertisedPort}");
+        Assert.Equal($"0.0.0.0:{19091 + node} as localhost:{19091 + node}, 0.0.0.0:9092 as 127.0.0.1:9092", string.Join(", ", listeners));
+        YamlSequenceNode ports = (YamlSequenceNode)Service("compose.yaml", node)["ports"];
+        Assert.All(ports.Children, port => Assert.StartsWith("127.0.0.1:", $"{port}", StringComparison.Ordinal));
+    }
+
     private static ChronikOptions OptionsOf(int node, Dictionary<string, string> variables)
     {
         IEnumerable<string> command = ((YamlSequenceNode)Service("compose.yaml", node)["command"])
