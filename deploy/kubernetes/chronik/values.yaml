@@ -1,5 +1,15 @@
+# For `condition: chronik.enabled` in a chart that depends on this one.
+enabled: true
+
+# The name of the StatefulSet and of the service. Empty: that of the release, or RELEASE-chronik in a dependency. It cannot change later.
+fullnameOverride: ""
+
 # The number of nodes. You can raise it at any time. To lower it, follow docs/operate/kubernetes.md.
-replicas: 3
+# null: as many as run now; 3 in a new release, and with tools that cannot look at the cluster.
+replicas: null
+
+# The chart refuses an upgrade that drops pods, loses protection or splits the cluster. The refusal names a number that allows it, once.
+confirmRevision: 0
 
 # Build the image with deploy/compose/Dockerfile, and push it to a registry that your cluster uses.
 image: chronik:0.7.0
@@ -11,6 +21,7 @@ imagePullSecrets: []
 advertise: ""
 
 # For clients outside of Kubernetes: a service for each pod, because clients must reach every node. Set `advertise` to its address.
+# Each published listener must demand a login or a certificate, or be in `insecureEndpoints`.
 external:
   type: ""        # NodePort or LoadBalancer; empty for none.
   firstNodePort: 0 # NodePort: the port of pod 0; pod 1 gets the next one, and so on.
@@ -23,6 +34,18 @@ listeners: []
 
 # true: the HTTP port and the probes use TLS. The broker needs a certificate for that.
 https: false
+
+# A secret of the type kubernetes.io/tls, with the certificate for the listeners and for `https`. Its files are in /etc/chronik-tls.
+tlsSecret: ""
+
+# TLS between nodes, with a shared secret. The chart turns it on where clients have TLS, logins or ACLs, unless your options or files set
+# chronik.cluster.tls.
+cluster:
+  tls: ""    # A running cluster without it takes three upgrades: accept, send, require. Empty: require, where the nodes need it.
+  secret: "" # A Secret whose entry `secret` has at least 32 characters. Empty: the chart generates one, which Argo CD cannot do.
+
+# Endpoints that may be published without a login, or be weaker than the others: names of listeners, http, registry and nodes.
+insecureEndpoints: []
 
 # The schema registry, at port 8081 of the service. With `https`, it uses TLS.
 registry:
@@ -50,6 +73,11 @@ options: []
 # store: [{ secretRef: { name: object-store } }].
 envFrom: []
 
+# More variables, volumes and mounts, in the form of the pod's fields: [{ name: AWS_REGION, value: eu-west-1 }].
+env: []
+extraVolumes: []
+extraVolumeMounts: []
+
 # The pods' service account, if its role gives access to an object store. Empty: the namespace's default account.
 serviceAccountName: ""
 
@@ -63,7 +91,7 @@ resources:
   limits: { memory: 1Gi }
 
 # Which pods and networks may reach the HTTP port, as peers of a NetworkPolicy. It serves health and metrics, but also removes brokers,
-# by default without a password. Kubelets are always allowed. This needs a network plugin that supports policies.
+# and needs a login only if Kafka clients do. Kubelets are always allowed. This needs a network plugin that supports policies.
 httpFrom: []
 
 # false: pods run on different machines if possible. true: a pod starts only on a machine of its own.

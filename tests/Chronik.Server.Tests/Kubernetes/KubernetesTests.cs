@@ -1,8 +1,5 @@
-using System.Security.Cryptography.X509Certificates;
 using Chronik.Architecture.Tests;
 using Chronik.Server.Configuration;
-using Chronik.Server.Endpoints;
-using Chronik.Server.Tests.Tls;
 using k8s;
 using k8s.Models;
 
@@ -12,6 +9,9 @@ namespace Chronik.Server.Tests;
 public sealed class KubernetesTests
 {
     private const string Manifest = "deploy/kubernetes/chronik.yaml";
+    private const string Open = "insecureEndpoints={PLAINTEXT}";
+    private const string Login = "listeners[0].name=SASL_PLAINTEXT,listeners[0].port=9094";
+    private const string Tls = "listeners[0].name=SSL,listeners[0].port=9093";
     private static readonly string Chart = Path.Combine(Repository.Root, "deploy/kubernetes/chronik");
 
     [HelmTheory]
@@ -19,12 +19,13 @@ public sealed class KubernetesTests
     [InlineData]
     [InlineData("replicas=1")]
     [InlineData("replicas=5", "requireDifferentMachines=true", "storage.className=fast")]
-    [InlineData("external.type=NodePort", "external.firstNodePort=31090", "advertise=node.example.com:3109$(POD_INDEX)")]
-    [InlineData("external.type=LoadBalancer", "external.annotations.host=$(POD_NAME).example.com", "options={--rack=a}")]
+    [InlineData("external.type=NodePort", "external.firstNodePort=31090", "advertise=node.example.com:3109$(POD_INDEX)", Open)]
+    [InlineData("external.type=LoadBalancer", "external.annotations.host=$(POD_NAME).example.com", "options={--rack=a}", Open)]
     [InlineData("httpFrom[0].namespaceSelector.matchLabels.name=monitoring", "imagePullSecrets[0].name=registry")]
     [InlineData("envFrom[0].secretRef.name=object-store", "serviceAccountName=chronik")]
     [InlineData("nodeSelector.pool=kafka", "tolerations[0].key=kafka", "priorityClassName=high", "openShift=true")]
     [InlineData("registry=null", "backup=null", "affinity=null", "service=null", "podSecurityContext=null")] // As in an older chart.
+    [InlineData("cluster=null", "insecureEndpoints=null", "enabled=null", "fullnameOverride=null", "confirmRevision=null", "env=null")]
     public void Kubernetes_and_the_broker_know_every_field_and_option_of_the_chart(params string[] values)
     {
         Succeeds(Helm.Run("lint", "--strict", Chart, values));
@@ -62,6 +63,19 @@ public sealed class KubernetesTests
     [InlineData(@"podLabels.app\.kubernetes\.io/name=kafka", "finds its pods by the label")]
     [InlineData("commandConfig=/etc/chronik/security/client.properties", "a SECRET from `secrets`")]
     [InlineData("requireDifferentMachines=true,affinity.podAntiAffinity.rule=other", "set either")]
+    [InlineData("enabled=false", "condition: chronik.enabled")]
+    [InlineData("external.type=LoadBalancer", Open)]
+    [InlineData(Tls + ",listeners[0].advertise=a.example:1,external.type=NodePort", "insecureEndpoints={SSL}")]
+    [InlineData("insecureEndpoints={PLAIN}", "none of PLAINTEXT")]
+    [InlineData("listeners[0].name=INSIDE,listeners[0].port=9093", "INSIDE has no protocol")]
+    [InlineData(Tls, "SSL needs a certificate")]
+    [InlineData(Tls + ",tlsSecret=broker", "http has no TLS, unlike SSL: set `https`")]
+    [InlineData("tlsSecret=broker", "no port uses `tlsSecret`")]
+    [InlineData("options={--set,chronik.kafka.acls=on}", "super.users")]
+    [InlineData(Login, "set cluster.secret=NAME")] // Without `lookup`, each run would generate another secret.
+    [InlineData(Login + ",options={--set,chronik.cluster.tls=off}", "nodes lets anybody join")]
+    [InlineData(Login + ",listeners[1].name=PLAINTEXT,listeners[1].port=9092,cluster.tls=accept", "insecureEndpoints={PLAINTEXT,http}")]
+    [InlineData("cluster.secret=nodes,options={--set,chronik.cluster.tls=require}", "between nodes already")]
     public void A_value_that_is_wrong_or_misspelt_is_named(string value, string problem)
     {
         (int code, string said) = Helm.Run("template", "shop", Chart, [value]);
@@ -69,45 +83,55 @@ public sealed class KubernetesTests
         Assert.Contains(problem, said, StringComparison.Ordinal);
     }
 
+    [HelmTheory]
+    [Trait("Tier", "2")]
+    [InlineData("options={--config,/etc/chronik/security/security.conf}")]
+    [InlineData("options={--set,chronik.cluster.tls=require}")]
+    [InlineData("insecureEndpoints={nodes}")]
+    public void Nodes_get_no_secret_if_they_may_have_certificates_or_are_left_open(string value)
+    {
+        V1Container broker = BrokerOf(Render([Login, value]));
+        Assert.DoesNotContain(broker.Args, argument => argument.Contains("secret-file", StringComparison.Ordinal));
+        Assert.Equal("data", Assert.Single(broker.VolumeMounts).Name);
+    }
+
     [HelmFact]
     [Trait("Tier", "2")]
-    public void The_secure_example_of_the_README_leaves_no_endpoint_open()
+    public void Pods_get_further_variables_and_volumes_and_the_insecure_endpoints()
     {
-        string folder = Directory.CreateTempSubdirectory("chronik-chart-").FullName.Replace('\\', '/');
+        List<object> objects = Render(
+        [
+            "env[0].name=AWS_REGION,env[0].value=west", "extraVolumes[0].name=trust,extraVolumes[0].configMap.name=bundle",
+            "extraVolumeMounts[0].name=trust,extraVolumeMounts[0].mountPath=/etc/trust", Open,
+        ]);
+        V1Container broker = BrokerOf(objects);
+        Assert.Equal(("AWS_REGION", "west", "/etc/trust"), (broker.Env[^1].Name, broker.Env[^1].Value, broker.VolumeMounts[^1].MountPath));
+        Assert.Equal("bundle", Assert.Single(objects.OfType<V1StatefulSet>().Single().Spec.Template.Spec.Volumes).ConfigMap.Name);
+        Assert.Equal("PLAINTEXT", Assert.Single(OptionsOf(objects, pod: 0).InsecureEndpoints));
+    }
+
+    [HelmTheory]
+    [Trait("Tier", "2")]
+    [InlineData("chronik.enabled=true,global.team=shop", "shop-chronik")]
+    [InlineData("chronik.fullnameOverride=broker", "broker")]
+    public void A_dependency_leaves_the_name_of_the_release_to_the_application(string value, string name)
+    {
+        string folder = Directory.CreateTempSubdirectory("chronik-chart-").FullName;
         try
         {
-            File.WriteAllText($"{folder}/secure.yaml", Example("yaml") + "registry: { enabled: true }");
-            List<object> objects = KubernetesYaml.LoadAllFromString(
-                Succeeds(Helm.Tool.Run("", "template", "chronik", Chart, "-f", $"{folder}/secure.yaml")), strict: true);
-            V1PodSpec pod = objects.OfType<V1StatefulSet>().Single().Spec.Template.Spec;
-            V1Container broker = pod.Containers[0];
-            V1Volume secret = Assert.Single(pod.Volumes, one => one.Secret is not null);
-            Assert.Equal("security", secret.Secret.SecretName);
-            string mount = broker.VolumeMounts.Single(one => one.Name == secret.Name).MountPath;
-
-            using TestAuthority authority = new("chart");
-            using X509Certificate2 certificate = authority.Sign("CN=node", ["*.chronik-nodes.default.svc"]);
-            foreach (string name in (string[])["broker", "node"]) File.WriteAllText($"{folder}/{name}.pem", authority.Pem(certificate));
-            File.WriteAllText($"{folder}/nodes.pem", authority.Root);
-            File.WriteAllText($"{folder}/security.conf", Example("hocon").Replace(mount, folder));
-            IEnumerable<string> arguments = broker.Args.Select(argument => argument.Replace(mount, folder)
-                .Replace("$(POD_NAME)", "chronik-0").Replace("$(POD_INDEX)", "0").Replace("$(POD_NAMESPACE)", "default"));
-            string image = Path.Combine(Repository.Root, "hocon/container.conf");
-            ChronikOptions options = CommandLine.Parse(["--config", image, .. arguments], out _)!;
-
-            Assert.All(new NodeEndpoints(options).All, one => Assert.True(one is { NeedsProof: true, IsEncrypted: true }, $"{one}"));
-            Assert.All(options.Kafka, one => Assert.Equal("chronik-0.chronik-nodes.default.svc", one.Info.AdvertisedHost));
-            Assert.Equal(("HTTPS", "HTTPS"), (broker.ReadinessProbe.HttpGet.Scheme, broker.LivenessProbe.HttpGet.Scheme));
-            string[] ports = [.. options.Kafka.Select(one => broker.Ports.Single(port => port.ContainerPort == one.Endpoint.Port).Name)];
-            Assert.Equal([.. ports, "registry"], objects.OfType<V1Service>().Last().Spec.Ports.Select(port => port.TargetPort.Value));
-            Assert.Equal(ports, objects.OfType<V1NetworkPolicy>().Single().Spec.Ingress[0].Ports.Select(port => port.Port.Value));
+            Succeeds(Helm.Tool.Run("", "package", Chart, "--destination", Path.Combine(folder, "charts")));
+            File.WriteAllText(
+                Path.Combine(folder, "Chart.yaml"),
+                "{ apiVersion: v2, name: shop, version: 1.0.0, dependencies: [{ name: chronik, version: '*' }] }");
+            List<object> objects = KubernetesYaml.LoadAllFromString(Succeeds(Helm.Run("template", "shop", folder, [value])), strict: true);
+            Assert.All(objects.Cast<IMetadata<V1ObjectMeta>>(), one => Assert.Matches($"^{name}(-nodes)?$", one.Metadata.Name));
+            Assert.Equal(name, objects.OfType<V1StatefulSet>().Single().Spec.Selector.MatchLabels["app.kubernetes.io/instance"]);
+            Assert.Contains($"--seed={name}-0.{name}-nodes.$(POD_NAMESPACE).svc:4055", BrokerOf(objects).Args);
         }
         finally
         {
             Directory.Delete(folder, recursive: true);
         }
-
-        static string Example(string language) => Repository.Read("docs/reference/chart.md").Split($"```{language}")[1].Split("```")[0];
     }
 
     [HelmFact]
@@ -118,7 +142,7 @@ public sealed class KubernetesTests
         [
             "external.type=NodePort", "listeners[0].name=PLAINTEXT,listeners[0].port=9092",
             "listeners[1].name=SASL_SSL,listeners[1].port=9094,listeners[1].advertise=a.example:3109$(POD_INDEX)",
-            "listeners[1].firstNodePort=31090",
+            "listeners[1].firstNodePort=31090", "tlsSecret=broker", "cluster.secret=nodes", "options={--set,chronik.kafka.acls=log}",
         ]));
         V1ServicePort port = Assert.Single(KubernetesYaml.LoadAllFromString(manifest, strict: true).OfType<V1Service>().Last().Spec.Ports);
         Assert.Equal((9094, 31092), (port.Port, port.NodePort));
@@ -193,7 +217,7 @@ public sealed class KubernetesTests
     [Trait("Tier", "2")]
     public void Labels_reach_all_objects_but_nothing_that_an_upgrade_may_not_change()
     {
-        List<object> objects = Render(["commonLabels.team=shop", "podLabels.team=orders", "external.type=NodePort"]);
+        List<object> objects = Render(["commonLabels.team=shop", "podLabels.team=orders", "external.type=NodePort", Open]);
         Assert.All(objects.Cast<IMetadata<V1ObjectMeta>>(), one => Assert.Equal("shop", one.Metadata.Labels["team"]));
         V1StatefulSetSpec nodes = objects.OfType<V1StatefulSet>().Single().Spec;
         Assert.Equal("orders", nodes.Template.Metadata.Labels["team"]);

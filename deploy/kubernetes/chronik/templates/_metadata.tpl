@@ -1,7 +1,7 @@
 {{- /* Selectors cannot change in an upgrade, so they have only these labels. */ -}}
 {{- define "chronik.selector" -}}
 app.kubernetes.io/name: chronik
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ include "chronik.name" . }}
 {{- end -}}
 
 {{- /* The labels and annotations of an object. Takes a list: the chart's context, and a map with the object's own ones, or nil. */ -}}

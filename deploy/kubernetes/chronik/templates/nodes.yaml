@@ -1,5 +1,5 @@
-{{- $name := .Release.Name }}
-{{- $peers := printf "%s-nodes" $name }}
+{{- $name := include "chronik.name" . }}
+{{- $cluster := include "chronik.cluster" . | fromJson }}
 {{- $listeners := include "chronik.listeners" . | fromYamlArray }}
 {{- $scheme := .Values.https | default false | ternary ", scheme: HTTPS" "" }}
 apiVersion: apps/v1
@@ -8,8 +8,8 @@ metadata:
   name: {{ $name }}
   {{- include "chronik.metadata" (list . nil) | nindent 2 }}
 spec:
-  serviceName: {{ $peers }}
-  replicas: {{ .Values.replicas }}
+  serviceName: {{ $name }}-nodes
+  replicas: {{ .chronik.replicas }}
   # Starts all nodes at the same time, because they wait for each other.
   podManagementPolicy: Parallel
   selector:
@@ -38,54 +38,7 @@ spec:
           image: {{ .Values.image | quote }}
           imagePullPolicy: {{ .Values.imagePullPolicy }}
           args:
-            - --node-id=$(POD_INDEX)
-            # The node listens on all addresses, because DNS may not know its own name yet.
-            - --akka=0.0.0.0:4055
-            - --set
-            - akka.remote.dot-netty.tcp.public-hostname=$(POD_NAME).{{ $peers }}.$(POD_NAMESPACE).svc
-            {{- range $node := until (min 3 (int .Values.replicas) | int) }}
-            - --seed={{ $name }}-{{ $node }}.{{ $peers }}.$(POD_NAMESPACE).svc:4055
-            {{- end }}
-            - --bootstrap-expect={{ min 3 (int .Values.replicas) }}
-            {{- with .Values.rack }}
-            {{- /* Kubernetes leaves an unknown variable as it is, which would put all pods into one rack. */}}
-            {{- if regexReplaceAll "[$][(](POD_ZONE|NODE_NAME|POD_NAME|POD_INDEX)[)]" . "" | contains "$" }}
-            {{- fail "`rack` may have only the variables $(POD_ZONE), $(NODE_NAME), $(POD_NAME) and $(POD_INDEX)" }}
-            {{- end }}
-            - {{ printf "--rack=%s" . | quote }}
-            {{- end }}
-            {{- if .Values.listeners }}
-            {{- $addresses := list }}
-            {{- range $listeners }}
-            - --kafka={{ .name }}://0.0.0.0:{{ .port }}
-            {{- $addresses = printf "%s://%s" .name .advertise | append $addresses }}
-            {{- end }}
-            - {{ printf "--advertise=%s" (join "," $addresses) | quote }}
-            {{- else }}
-            - {{ printf "--advertise=%s" (first $listeners).advertise | quote }}
-            {{- end }}
-            {{- if .Values.https }}
-            - --http=https://0.0.0.0:9644
-            {{- end }}
-            {{- /* The parentheses allow for `helm upgrade --reuse-values` from a chart that lacks these values. */}}
-            {{- if (.Values.registry).enabled }}
-            - --registry={{ if .Values.https }}https://{{ end }}0.0.0.0:8081
-            {{- $short := printf "%s.$(POD_NAMESPACE)" $name }}
-            {{- $hosts := list $short (printf "%s.svc" $short) (printf "%s.svc.cluster.local" $short) }}
-            {{- $hosts = concat $hosts (.Values.registry.hosts | default list) }}
-            # The registry refuses requests under host names that the broker does not know.
-            - --set
-            - {{ printf "chronik.http-hosts=%s" (toJson $hosts) | quote }}
-            {{- end }}
-            {{- if (.Values.backup).store }}
-            - --set
-            - {{ printf "chronik.remote.store=%s" .Values.backup.store | quote }}
-            - --set
-            - chronik.broker.log.remote.storage.enable={{ dig "allTopics" true .Values.backup }}
-            {{- end }}
-            {{- range .Values.options }}
-            - {{ . | quote }}
-            {{- end }}
+            {{- include "chronik.allArguments" . | nindent 12 }}
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -108,6 +61,7 @@ spec:
             # .NET's diagnostic sockets need a writable file system, and this one is read-only.
             - name: DOTNET_EnableDiagnostics
               value: "0"
+            {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
           {{- with .Values.envFrom }}
           envFrom: {{- toYaml . | nindent 12 }}
           {{- end }}
@@ -145,15 +99,29 @@ spec:
             {{- if .Values.commandConfig }}
             - { name: profile, mountPath: /etc/chronik-profiles, readOnly: true }
             {{- end }}
-      {{- with .Values.secrets }}
+            {{- if .Values.tlsSecret }}
+            - { name: tls-secret, mountPath: /etc/chronik-tls, readOnly: true }
+            {{- end }}
+            {{- if $cluster }}
+            - { name: cluster-secret, mountPath: /etc/chronik-cluster, readOnly: true }
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+      {{- if or .Values.secrets .Values.tlsSecret $cluster .Values.extraVolumes }}
       volumes:
-        {{- range $index, $secret := . }}
+        {{- range $index, $secret := .Values.secrets }}
         # The mode is 0440: only the broker's group may read the files.
         - { name: secret-{{ $index }}, secret: { secretName: {{ $secret | quote }}, defaultMode: 288 } }
         {{- end }}
-        {{- if $.Values.commandConfig }}
+        {{- if .Values.commandConfig }}
         - { name: profile, configMap: { name: {{ $name }}-profile } }
         {{- end }}
+        {{- with .Values.tlsSecret }}
+        - { name: tls-secret, secret: { secretName: {{ . | quote }}, defaultMode: 288 } }
+        {{- end }}
+        {{- with $cluster.secret }}
+        - { name: cluster-secret, secret: { secretName: {{ . | quote }}, defaultMode: 288 } }
+        {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
       {{- end }}
   volumeClaimTemplates:
     - metadata:

@@ -9,7 +9,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $.Release.Name }}-profile
+  name: {{ include "chronik.name" $ }}-profile
   {{- include "chronik.metadata" (list $ nil) | nindent 2 }}
 data:
   pod.json: {{ dict "brokers" $brokers "http" $http "commandConfig" . | toJson | quote }}

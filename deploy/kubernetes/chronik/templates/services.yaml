@@ -1,4 +1,4 @@
-{{- $name := .Release.Name }}
+{{- $name := include "chronik.name" . }}
 {{- $listeners := include "chronik.listeners" . | fromYamlArray }}
 # Nodes find each other here, also before they are ready.
 apiVersion: v1
@@ -37,7 +37,7 @@ spec:
 {{- $external := list }}
 {{- range $listeners }}{{ if .isExternal }}{{ $external = append $external . }}{{ end }}{{ end }}
 {{- if not $external }}{{ fail "`external` needs one of `listeners` with an `advertise`" }}{{ end }}
-{{- range $node := until (int .Values.replicas) }}
+{{- range $node := until .chronik.replicas }}
 {{- $pod := printf "%s-%d" $name $node }}
 ---
 apiVersion: v1
