@@ -124,12 +124,13 @@ internal sealed class NodeMetrics : IDisposable
     public async Task ScrapeAsync(HttpContext context)
     {
         ArrayBufferWriter<byte> series = new();
-        _partitions.Write(series, (most, shown) => _node.FindLed(most, PartitionOrder.Trouble, shown: shown));
-        TopicSeries.Write(series, _traffic.Totals(), HttpCaller.Of(context).Sees);
-        GroupSeries.Write(series, _groups.Latest(), HttpCaller.Of(context).Sees);
-        GroupSeries.WriteRebalances(series, _groups.LatestRebalances(), HttpCaller.Of(context).Sees);
-        GroupSeries.WriteHeld(series, BlockedList.HeldOn(_node), HttpCaller.Of(context).Sees);
-        if (_node.Controller == _node.Id) RiskSeries.Write(series, new TopicRisks(_node.Metadata, _node.Settings).All());
+        Func<AclResourceType, string, bool> sees = HttpCaller.Of(context).Sees;
+        _partitions.Write(series, (most, shown) => _node.FindLed(most, PartitionOrder.Trouble, shown: shown), sees);
+        TopicSeries.Write(series, _traffic.Totals(), sees);
+        GroupSeries.Write(series, _groups.Latest(), sees);
+        GroupSeries.WriteRebalances(series, _groups.LatestRebalances(), sees);
+        GroupSeries.WriteHeld(series, BlockedList.HeldOn(_node), sees);
+        if (_node.Controller == _node.Id) RiskSeries.Write(series, new TopicRisks(_node.Metadata, _node.Settings).All(), sees);
 
         if (await _meters.ReadAsync().ConfigureAwait(false) is { } measured) series.Write(measured);
         else WriteFitnessAlone(series);

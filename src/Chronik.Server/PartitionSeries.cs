@@ -1,5 +1,6 @@
 using System.Buffers;
 using Chronik.Broker.Operations;
+using Chronik.Metadata;
 using Chronik.Model;
 
 namespace Chronik.Server;
@@ -35,10 +36,14 @@ internal sealed class PartitionSeries
     /// <param name="find">
     /// Finds the partitions with the worst trouble that this node leads. Takes their number, and the partitions shown last time.
     /// </param>
-    public void Write(IBufferWriter<byte> target, Func<int, IReadOnlySet<PartitionId>, IReadOnlyList<LedPartition>> find)
+    /// <param name="sees">Whether the caller may see a topic.</param>
+    public void Write(
+        IBufferWriter<byte> target, Func<int, IReadOnlySet<PartitionId>, IReadOnlyList<LedPartition>> find,
+        Func<AclResourceType, string, bool> sees)
     {
-        IReadOnlyList<LedPartition> partitions = find(PartitionsMax, _shown);
-        _shown = [.. partitions.Select(partition => partition.Group)];
+        IReadOnlyList<LedPartition> worst = find(PartitionsMax, _shown);
+        _shown = [.. worst.Select(partition => partition.Group)];
+        LedPartition[] partitions = [.. worst.Where(partition => sees(AclResourceType.Topic, partition.Name.Topic))];
         All[0].Write(target, partitions.Select(partition => (LabelOf(partition), (long?)partition.Isr.Count)));
         All[1].Write(target, partitions.SelectMany(
             partition => partition.Followers,

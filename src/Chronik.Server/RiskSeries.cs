@@ -1,5 +1,6 @@
 using System.Buffers;
 using Chronik.Metadata;
+using Chronik.WebConsole;
 
 namespace Chronik.Server;
 
@@ -19,11 +20,16 @@ internal static class RiskSeries
 
     public static IReadOnlyList<GaugeFamily> All { get; } = [Count, Each];
 
-    // Needs no escaping: names of topics consist of letters, digits, dots, dashes and underscores, and a cure has no other user input.
-    public static void Write(IBufferWriter<byte> target, IReadOnlyList<TopicRisk> risks)
+    /// <param name="sees">Whether the caller may see a topic. The others share a series for each loss, so that their alert fires.</param>
+    public static void Write(IBufferWriter<byte> target, IReadOnlyList<TopicRisk> risks, Func<AclResourceType, string, bool> sees)
     {
         Count.Write(target, Losses.Select(loss => ($"loss=\"{loss}\"", (long?)risks.Count(risk => risk.Loss == loss))));
-        Each.Write(
-            target, risks.Take(TopicsMax).Select(risk => ($"topic=\"{risk.Topic}\",loss=\"{risk.Loss}\",cure=\"{risk.Cure}\"", (long?)1)));
+        IEnumerable<TopicRisk> shown = risks.Select(risk => sees(AclResourceType.Topic, risk.Topic)
+            ? risk
+            : risk with { Topic = HiddenTopics.Placeholder, Cure = Admin.Problem.StatusCommand });
+        Each.Write(target, shown.Select(LabelsOf).Distinct().Take(TopicsMax).Select(labels => (labels, (long?)1)));
     }
+
+    // Needs no escaping: names of topics consist of letters, digits, dots, dashes and underscores, and a cure has no other user input.
+    private static string LabelsOf(TopicRisk risk) => $"topic=\"{risk.Topic}\",loss=\"{risk.Loss}\",cure=\"{risk.Cure}\"";
 }

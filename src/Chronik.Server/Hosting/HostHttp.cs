@@ -1,3 +1,4 @@
+using Chronik.Broker.Tls;
 using Chronik.Gateway;
 using Chronik.Gateway.Access;
 using Chronik.Http;
@@ -25,7 +26,7 @@ internal sealed class HostHttp
     {
         HostNames names = NamesOf(options, log);
         _consolePort = options.Http;
-        _console = RoutesOf(host, GuardOf(endpoints.Http), audit, services);
+        _console = RoutesOf(host, HealthOf(host, options), GuardOf(endpoints.Http), audit, services);
         if (endpoints.Registry is { } registry)
         {
             RegistryRoutes routes = new(() => host.Schemas, () => _quotas, () => $"{host.Node!.ClusterId}", audit);
@@ -57,15 +58,27 @@ internal sealed class HostHttp
     }
 
     /// <summary>All families of routes. A new one needs a line here.</summary>
-    private static RouteTable RoutesOf(ChronikHost host, HttpGuard guard, AuditLog audit, IServiceProvider services)
+    private static RouteTable RoutesOf(ChronikHost host, HealthRoutes health, HttpGuard guard, AuditLog audit, IServiceProvider services)
     {
         RouteFamily[] families =
         [
-            new HealthRoutes(() => host.WhyNotReady, host.WhyNotCaughtUpAsync, () => host.ServingProblemText, NotFound),
+            health,
             new MetricsRoutes(context => ScrapeAsync(host, context)),
             .. NodeConsole.Routes(() => host.Console, audit),
         ];
         return new RouteTable(guard, families, NotFound, services);
+    }
+
+    /// <summary>These routes need no login. So they name no topic where other callers need a login or a permission for that.</summary>
+    private static HealthRoutes HealthOf(ChronikHost host, ChronikOptions options)
+    {
+        bool isGuarded = options.Gateway.Access.Mode == AccessMode.On
+            || options.Kafka.Any(listener => listener.Info.HasLogin || listener.Tls?.Clients == ClientCertificates.Required);
+        return new(() => Shown(host.WhyNotReady), host.WhyNotCaughtUpAsync, () => Shown(host.ServingProblemText), NotFound);
+
+        string? Shown(string? problem) => isGuarded && problem is not null && host.Node is { } node
+            ? new HiddenTopics(node.Metadata, sees: _ => false).Mask(problem)
+            : problem;
     }
 
     /// <summary>The hosts of all listeners, the advertised hosts, and chronik.http-hosts.</summary>

@@ -234,6 +234,8 @@ public sealed class MetricsTests
             those with replicas out of sync, then those with the largest lag. The series [per topic](#per-topic) and
             [per group](#per-group) have a limit, too.
 
+            With ACLs, a series that names a topic or a partition needs Describe on that topic. Counts and sums cover all topics.
+
 
             """);
         IEnumerable<IGrouping<string, KnownMetric>> meters = known.GroupBy(metric => metric.Meter);
@@ -263,6 +265,7 @@ public sealed class MetricsTests
             """);
         page.Append(CultureInfo.InvariantCulture, $"\n## Topics at risk\n\nOnly the controller exports these.\n\n{Head}");
         page.AppendJoin("", RiskSeries.All.Select(Row));
+        page.Append("\nWith ACLs, the topics that the caller may not describe share a series, with the topic `(hidden)`.\n");
         page.Append(CultureInfo.InvariantCulture, $"\n## Per group\n\n{Head}").AppendJoin("", GroupSeries.All.Select(Row));
         return page.Append(CultureInfo.InvariantCulture, $"""
 

@@ -56,7 +56,7 @@ public sealed class PartitionSeriesTests
             .. PartitionRanking.Pick(all, most, PartitionOrder.Trouble, shown).Select(one => new LedPartition(
                 one.Name, one.Group, Replicas, Replicas[..(Replicas.Length - one.OutOfSync)],
                 [new FollowerLag(new NodeId(2), 0), new FollowerLag(new NodeId(3), one.LagMax)], KafkaOffset.Zero, KafkaOffset.Zero, 0)),
-        ]);
+        ], (_, _) => true);
         return [.. Encoding.UTF8.GetString(text.WrittenSpan).Split('\n', StringSplitOptions.RemoveEmptyEntries)];
     }
 }

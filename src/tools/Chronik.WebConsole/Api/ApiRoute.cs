@@ -38,6 +38,18 @@ internal sealed record ApiRoute(HttpAudience Audience, string Method, string Pat
             Parameters = parameters,
         };
 
+    /// <summary>A report about the cluster, without the names of topics that the caller may not describe.</summary>
+    public static ApiRoute Report<T>(string path, string summary, JsonTypeInfo<T> type, Func<ApiCall, Task<T>> read)
+    {
+        return new(HttpAudience.Operators, "GET", path, summary, WriteAsync) { Answer = type };
+
+        async Task WriteAsync(ApiCall call)
+        {
+            T report = await read(call);
+            await ApiCall.WriteAsync(call.Context, HiddenTopics.From(call.Caller, call.Metadata).ToJson(report, type));
+        }
+    }
+
     public static ApiRoute Change(
         HttpAudience audience, string method, string path, string summary, Func<ApiCall, Task<Change>> change, params ApiParameter[] more)
     {

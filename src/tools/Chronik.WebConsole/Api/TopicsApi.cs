@@ -54,10 +54,11 @@ internal static class TopicsApi
     public static async Task<TopicAnswer> DescribeAsync(ApiCall call)
     {
         TopicImage topic = call.RequireTopic(AclOperation.Describe);
+        string? target = QueueSettings.ScheduleTargetOf(topic);
         return new TopicAnswer(await SummarizeAsync(call, topic), call.OperationsOn(AclResource.Topic(topic.Name)))
         {
             KeyIndex = topic.Configs.GetValueOrDefault(TopicConfigs.KeyIndex, "off"),
-            ScheduleTarget = QueueSettings.ScheduleTargetOf(topic),
+            ScheduleTarget = target is null || call.Caller.SeesTopic(target) ? target : HiddenTopics.Placeholder,
             TakesDeadLetters = QueueSettings.TakesDeadLetters(topic),
         };
     }

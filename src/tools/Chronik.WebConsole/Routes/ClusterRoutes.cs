@@ -95,7 +95,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         }
         catch (ObjectStoreException refused) when (!context.Response.HasStarted)
         {
-            await FailAsync(context, StatusCodes.Status409Conflict, refused.Message).ConfigureAwait(false);
+            await FailAsync(context, StatusCodes.Status409Conflict, HiddenFrom(context).Mask(refused.Message)).ConfigureAwait(false);
         }
         catch (Exception e) when (e is TimeoutException or MetadataAppendException or Akka.Actor.AskTimeoutException)
         {
@@ -153,16 +153,38 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
 
     private static Task WriteAsync<T>(HttpContext context, int status, T value, JsonTypeInfo<T> type)
     {
+        BeginAnswer(context, status);
+        return JsonSerializer.SerializeAsync(context.Response.Body, value, type, context.RequestAborted);
+    }
+
+    private static void BeginAnswer(HttpContext context, int status)
+    {
         context.Response.StatusCode = status;
         context.Response.ContentType = "application/json; charset=utf-8";
         context.Response.Headers.CacheControl = "no-store";
-        return JsonSerializer.SerializeAsync(context.Response.Body, value, type, context.RequestAborted);
+    }
+
+    private HiddenTopics HiddenFrom(HttpContext context) => HiddenTopics.From(HttpCaller.Of(context), Node.Metadata);
+
+    /// <summary>Not for an answer that repeats the request: its mask would tell the caller whether a guessed topic exists.</summary>
+    private Task ReportAsync<T>(HttpContext context, int status, T report, JsonTypeInfo<T> type)
+    {
+        BeginAnswer(context, status);
+        return context.Response.Body.WriteAsync(HiddenFrom(context).ToJson(report, type), context.RequestAborted).AsTask();
     }
 
     private async Task StatusAsync(HttpContext context)
     {
-        ClusterStatus status = await Node.Operator.DescribeAsync(context.Request.Query["topic"]).ConfigureAwait(false);
-        await WriteAsync(context, StatusCodes.Status200OK, status, ClusterJson.Default.ClusterStatus).ConfigureAwait(false);
+        string? topic = context.Request.Query["topic"];
+        if (topic is not null && HiddenFrom(context).Contains(topic))
+        {
+            string refusal = $"{HttpCaller.Of(context).Client.Principal} needs the permission Describe on this topic";
+            await FailAsync(context, StatusCodes.Status403Forbidden, refusal, KafkaError.TopicAuthorizationFailed).ConfigureAwait(false);
+            return;
+        }
+
+        ClusterStatus status = await Node.Operator.DescribeAsync(topic).ConfigureAwait(false);
+        await ReportAsync(context, StatusCodes.Status200OK, status, ClusterJson.Default.ClusterStatus).ConfigureAwait(false);
     }
 
     private async Task CanStopAsync(HttpContext context, NodeId id)
@@ -175,7 +197,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         }
 
         int status = answer.Ok ? StatusCodes.Status200OK : StatusCodes.Status409Conflict;
-        await WriteAsync(context, status, answer, ClusterJson.Default.StopAnswer).ConfigureAwait(false);
+        await ReportAsync(context, status, answer, ClusterJson.Default.StopAnswer).ConfigureAwait(false);
     }
 
     /// <summary>Changes the replication factor of one topic, or of all topics if the route names none.</summary>
@@ -302,6 +324,8 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     {
         string? name = context.Request.RouteValues["topic"] as string;
         List<KeptTopicAnswer> topics = await Node.Backup.ListAsync(name, context.RequestAborted).ConfigureAwait(false);
+        HiddenTopics hidden = HiddenFrom(context);
+        topics = topics.FindAll(topic => !hidden.Contains(topic.Name));
         await WriteAsync(context, StatusCodes.Status200OK, topics, ClusterJson.Default.ListKeptTopicAnswer).ConfigureAwait(false);
     }
 

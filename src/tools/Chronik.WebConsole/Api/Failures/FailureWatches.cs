@@ -55,8 +55,13 @@ internal sealed class FailureWatches(ConsoleApi api)
         }
     }
 
-    private async Task<IReadOnlyList<Problem>?> ProblemsOfClusterAsync(HttpCaller caller) =>
-        caller.Sees(AclResourceType.Cluster, AclRule.ClusterName) ? (await api.View.ClusterAsync()).Problems : [];
+    private async Task<IReadOnlyList<Problem>?> ProblemsOfClusterAsync(HttpCaller caller)
+    {
+        if (!caller.Sees(AclResourceType.Cluster, AclRule.ClusterName)) return [];
+        ClusterReport cluster = await api.View.ClusterAsync();
+        HiddenTopics hidden = HiddenTopics.From(caller, api.Node.Metadata);
+        return [.. cluster.Problems.Select(problem => hidden.Mask(problem))];
+    }
 
     private async Task<SeenFailures> WithinAsync(HttpCaller caller, TimeSpan timeout)
     {

@@ -15,7 +15,7 @@ internal sealed class SeenFailures(HttpCaller caller, MetadataImage image, Block
     private BlockedDelivery[] Blocked => field ??=
     [
         .. blocked.Rows.Where(row => caller.SeesTopic(row.Topic) && (row.Group is null || caller.Sees(AclResourceType.Group, row.Group)))
-            .Select(row => MayRead(row.Topic) ? row : row with { Cause = null }),
+            .Select(row => row with { Cause = CauseOf(row) }),
     ];
 
     /// <summary>
@@ -80,6 +80,9 @@ internal sealed class SeenFailures(HttpCaller caller, MetadataImage image, Block
         bool isFullyCounted = MayRead(topic) && counter.IsFullyCounted(topic) && !Letters.Any(row => row.IsPartial && row.Topic == topic);
         return isFullyCounted ? null : topic;
     }
+
+    private string? CauseOf(BlockedDelivery row) =>
+        row.Cause is { } cause && MayRead(row.Topic) ? HiddenTopics.From(caller, image).Mask(cause) : null;
 
     private bool MayRead(string topic) => caller.May(AclOperation.Read, AclResourceType.Topic, topic);
 }
