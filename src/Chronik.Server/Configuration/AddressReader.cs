@@ -29,6 +29,8 @@ internal sealed class AddressReader(ConfigurationLayers layers)
     /// <exception cref="ChronikStartException">The text is not HOST:PORT.</exception>
     public (string Host, int Port) HostAndPort(string key, string text, int portMin)
     {
+        if (text.Contains('@', StringComparison.Ordinal))
+            throw new ChronikStartException($"{key} has a login in its address: write only HOST:PORT");
         string address = WithoutScheme(text);
         if (address.Contains("://", StringComparison.Ordinal))
             throw layers.InvalidValue(key, $"write HOST:PORT, not {text}");

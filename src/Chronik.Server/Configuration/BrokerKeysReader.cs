@@ -1,4 +1,5 @@
 using Chronik.Metadata;
+using Chronik.Model;
 
 namespace Chronik.Server.Configuration;
 
@@ -30,12 +31,14 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
         {
             RefuseCapitals(key);
             RefuseProviders(key);
+            if (IsAddress(key) && AddressText.HasLogin(key.Text))
+                throw layers.InvalidValue(key.Full, "has a login, which is never sent: remove it");
         }
 
         return keys;
     }
 
-    /// <summary>The values for DescribeConfigs. It omits passwords, and the keys of single listeners.</summary>
+    /// <summary>The values for DescribeConfigs. It omits passwords, the queries of addresses, and the keys of single listeners.</summary>
     /// <param name="keys">The result of <see cref="Read"/>.</param>
     /// <param name="ports">The names of the node's listeners.</param>
     /// <exception cref="ChronikStartException">A key names no listener, or its value is wrong.</exception>
@@ -56,11 +59,14 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
             }
 
             bool isPassword = BrokerConfigs.Find(key.Name)!.Type == ConfigType.Password;
-            if (key.Listener is null) settings[key.Name] = isPassword ? string.Empty : key.Text;
+            string shown = IsAddress(key) ? AddressText.WithoutSecrets(key.Text) : key.Text;
+            if (key.Listener is null) settings[key.Name] = isPassword ? string.Empty : shown;
         }
 
         return settings;
     }
+
+    private static bool IsAddress(BrokerKey key) => key.Name.EndsWith(".url", StringComparison.Ordinal);
 
     private static ChronikStartException Unknown(string name, ConfigurationLayers.Entry entry)
     {

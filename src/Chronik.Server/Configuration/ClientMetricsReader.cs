@@ -26,7 +26,7 @@ internal sealed class ClientMetricsReader(ConfigurationLayers layers)
     {
         ConfigurationLayers.Entry endpoint = layers.Get(EndpointKey);
         if (endpoint.Text.Length == 0) return null;
-        const string Form = "must be http://HOST:PORT or https://HOST:PORT";
+        const string Form = $"must be http://HOST:PORT or https://HOST:PORT. A login belongs in {Prefix}HEADERS";
         Uri? address = AddressOf(endpoint.Text);
 
         // Place names the value's source. Only a wrong value that comes from no OTEL variable fails the start.
@@ -43,7 +43,7 @@ internal sealed class ClientMetricsReader(ConfigurationLayers layers)
     }
 
     private static Uri? AddressOf(string text) =>
-        Uri.TryCreate(text, UriKind.Absolute, out Uri? address) && address.Scheme is "http" or "https" ? address : null;
+        Uri.TryCreate(text, UriKind.Absolute, out Uri? address) && address is { Scheme: "http" or "https", UserInfo: "" } ? address : null;
 
     private static T FromFile<T>((string Name, string Text) variable, Func<string, T> read)
     {

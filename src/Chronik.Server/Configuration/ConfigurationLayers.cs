@@ -139,7 +139,8 @@ internal sealed class ConfigurationLayers
     private static string DisplayValue(string key, string value)
     {
         if (IsSecret(key)) return Hidden;
-        return key.StartsWith("chronik.remote.", StringComparison.Ordinal) ? StoreLocation.WithoutSecrets(value) : value;
+        bool isOfStore = key.StartsWith("chronik.remote.", StringComparison.Ordinal);
+        return isOfStore ? StoreLocation.WithoutSecrets(value) : AddressText.WithoutSecrets(value);
     }
 
     private static bool IsSecret(string key) =>

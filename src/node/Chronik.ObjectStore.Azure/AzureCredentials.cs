@@ -65,8 +65,9 @@ internal sealed class AzureCredentials(AzureLocation location, Func<string, stri
     private Uri Endpoint(bool needsTls = false)
     {
         string text = Optional(EndpointVariable) ?? $"https://{location.Account}.blob.core.windows.net";
-        if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? address) || address is not { Scheme: "http" or "https", Query: "" })
-            throw Wrong($"{EndpointVariable} is malformed. Set it to the address of the account's Blob service, without a query");
+        if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? address)
+            || address is not { Scheme: "http" or "https", Query: "", UserInfo: "" })
+            throw Wrong($"{EndpointVariable} is malformed. Set it to the address of the account's Blob service, without a query or a login");
         if (needsTls && address.Scheme != "https") throw Wrong($"an identity needs TLS. Begin {EndpointVariable} with https://");
         return address;
     }

@@ -1,3 +1,4 @@
+using Chronik.Model;
 using Chronik.Storage;
 
 namespace Chronik.ObjectStore;
@@ -9,12 +10,16 @@ namespace Chronik.ObjectStore;
 internal static class StoreLocation
 {
     private const string S3Scheme = "s3";
+    private const string CredentialsAdvice = "set the environment variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
 
     /// <summary>Why a setting names no store; null if it does.</summary>
     public static string? Refusal(string location)
     {
         if (AzureLocation.IsPortalFormat(location)) return $"is an address or a connection string of Azure: {AzureLocation.Advice}";
         if (AzureLocation.Parse(location) is { } azure) return azure.WhyNotValid() ?? AzureLoader.WhyNotLoadable(AzureLoader.Sdk);
+        if (AddressText.HasLogin(location)) return $"has a login, which is never sent: remove it, and {CredentialsAdvice}";
+        if (location.Split('?', 2) is [string start, string query] && Parse(start) is not null && query.Contains('='))
+            return $"has a query, which is never sent: remove it. For a login, {CredentialsAdvice}";
         if (Parse(location) is var (_, bucket, _)) return bucket.Length > 0 ? null : "names no bucket: it ends with BUCKET/PREFIX";
         if (location.Contains("://", StringComparison.Ordinal))
             return $"is none of s3://BUCKET/PREFIX, http://HOST:PORT/BUCKET/PREFIX, {AzureLocation.Form} and a folder";
@@ -49,7 +54,7 @@ internal static class StoreLocation
         if (parts[0] != S3Scheme)
         {
             if (!Uri.TryCreate(location, UriKind.Absolute, out Uri? address)) return null;
-            endpoint = new Uri(address.GetLeftPart(UriPartial.Authority));
+            endpoint = new Uri(address.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped));
             path = address.AbsolutePath.TrimStart('/');
         }
 

@@ -40,6 +40,7 @@ public sealed class ClientMetricsTests(SettingsFolder folder) : IClassFixture<Se
 
     [Theory]
     [InlineData("METRICS_ENDPOINT", "collector:4317")]
+    [InlineData("METRICS_ENDPOINT", "https://user:password@collector:4317")]
     [InlineData("METRICS_PROTOCOL", "http/json")]
     [InlineData("CERTIFICATE", "missing.pem")]
     public void A_wrong_variable_is_named_and_nothing_is_sent(string name, string value)

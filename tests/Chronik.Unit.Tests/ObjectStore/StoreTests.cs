@@ -275,6 +275,11 @@ public sealed class StoreTests : IDisposable
     [InlineData("folder", false)]
     [InlineData("/folder", true)]
     [InlineData("s3://bucket", true)]
+    [InlineData("http://[::1]:9000/bucket/team@shop", true)]
+    [InlineData("s3://bucket/team@shop", true)]
+    [InlineData("http://user:password@host:9000/bucket", false)]
+    [InlineData("s3://key:pass/word@bucket", false)]
+    [InlineData("http://host:10000/account/container?sig=secret", false)]
     public void A_setting_names_a_bucket_or_a_folder(string location, bool isRight) =>
         Assert.Equal(isRight, StoreLocation.Refusal(location) is null);
 

@@ -34,7 +34,7 @@ internal static partial class Log
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "metrics of clients are lost, because {Collector} does not take them: {Reason}; said once a minute")]
-    public static partial void MetricsNotPassedOn(ILogger log, Uri collector, string reason);
+    public static partial void MetricsNotPassedOn(ILogger log, string collector, string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "closing {Remote}: {What}")]
     public static partial void Foreign(ILogger log, EndPoint? remote, string what);

@@ -146,6 +146,6 @@ internal sealed class MetricsCollector
 
     private void LogFailure(string reason)
     {
-        if (_failureLines.Allows()) Log.MetricsNotPassedOn(_log, _settings.Endpoint, reason);
+        if (_failureLines.Allows()) Log.MetricsNotPassedOn(_log, Model.AddressText.WithoutSecrets($"{_settings.Endpoint}"), reason);
     }
 }

@@ -17,6 +17,7 @@ internal static class HttpClients
     {
         string scheme = security?.HasTls == true ? "https" : "http";
         string url = address.Contains("://", StringComparison.Ordinal) ? address : $"{scheme}://{address}";
+        if (Model.AddressText.HasLogin(url)) throw CommandException.Usage($"{option} has a login in its address: write only HOST:PORT");
         if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? uri) || uri.Scheme is not ("http" or "https"))
             throw CommandException.Usage($"{option} {address}: must be HOST:PORT");
         if (security?.HasLogin == true && uri.Scheme != Uri.UriSchemeHttps && !uri.IsLoopback)

@@ -54,7 +54,7 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
             await StartOrJoinLoad().ConfigureAwait(false);
             if (stopping.IsCancellationRequested) return;
             Loaded loaded = _loaded;
-            if (loaded.Problem is null && failures > 0) log(LogLevel.Information, $"the keys of {location} are loaded");
+            if (loaded.Problem is null && failures > 0) log(LogLevel.Information, $"the keys of {ShownLocation} are loaded");
             if (loaded.Problem is not null && failures == 0)
             {
                 string meanwhile = loaded.Keys.Count > 0 ? "the former keys stay" : "no client can log in with a token";
@@ -89,9 +89,11 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
         Loaded Unanswered()
         {
             Loaded now = _loaded;
-            return now with { Problem = now.Problem ?? $"{location} has not answered yet" };
+            return now with { Problem = now.Problem ?? $"{ShownLocation} has not answered yet" };
         }
     }
+
+    private string ShownLocation => Model.AddressText.WithoutSecrets($"{location}");
 
     /// <summary>
     /// True if the JSON has an array "keys". An empty array withdraws all keys. Other JSON, such as a server's error message, must not do
@@ -129,13 +131,13 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
                 : await Http.GetStringAsync(location).ConfigureAwait(false);
 
             IReadOnlyList<SecurityKey> keys = [.. new JsonWebKeySet(text).GetSigningKeys()];
-            string? problem = keys.Count > 0 ? null : $"{location} has no keys for signatures";
+            string? problem = keys.Count > 0 ? null : $"{ShownLocation} has no keys for signatures";
             _loaded = new Loaded(keys.Count > 0 || ListsKeys(text) ? keys : _loaded.Keys, problem);
         }
         catch (Exception e)
         {
             // The library does not say what it throws for a damaged set, and no failure may end the timer.
-            _loaded = _loaded with { Problem = $"{location} cannot be read: {e.Message.ReplaceLineEndings(" ")}" };
+            _loaded = _loaded with { Problem = $"{ShownLocation} cannot be read: {e.Message.ReplaceLineEndings(" ")}" };
         }
     }
 
