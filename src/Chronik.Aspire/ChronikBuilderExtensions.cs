@@ -34,6 +34,7 @@ public static class ChronikBuilderExtensions
                     start.Services.GetRequiredService<ILogger<ChronikResource>>().LogError("{Message}", Advice(resource));
                 return Task.CompletedTask;
             })
+            .WithEnvironment(context => PassSettings(context, chronik))
             .WithArgs(context => Configure(context, chronik));
     }
 
@@ -74,6 +75,15 @@ public static class ChronikBuilderExtensions
         return folders.Any(folder => File.Exists(Path.Combine(folder, OperatingSystem.IsWindows() ? program + ".exe" : program)));
     }
 
+    /// <summary>Any setting may be a secret, and every user of a machine can read its command lines. So each gets a variable.</summary>
+    private static void PassSettings(EnvironmentCallbackContext context, ChronikResource chronik)
+    {
+        foreach ((int index, KeyValuePair<string, string> setting) in chronik.Settings.Index())
+            context.EnvironmentVariables[VariableOf(index)] = $"{setting.Key}={setting.Value}";
+    }
+
+    private static string VariableOf(int setting) => $"CHRONIK_SETTING_{setting}";
+
     private static void Configure(CommandLineArgsCallbackContext context, ChronikResource chronik)
     {
         string data = chronik.DataFolder
@@ -85,7 +95,7 @@ public static class ChronikBuilderExtensions
         Add("--http", ReferenceExpression.Create($"127.0.0.1:{chronik.HttpEndpoint.Property(EndpointProperty.TargetPort)}"));
         if (chronik.SchemaRegistryEndpoint is { Exists: true } registry)
             Add("--registry", ReferenceExpression.Create($"127.0.0.1:{registry.Property(EndpointProperty.TargetPort)}"));
-        foreach ((string key, string value) in chronik.Settings) Add("--set", $"{key}={value}");
+        for (int i = 0; i < chronik.Settings.Count; i++) Add("--set", $"env:{VariableOf(i)}");
 
         void Add(string option, object value)
         {

@@ -12,6 +12,9 @@ namespace Chronik.Server;
 /// <remarks>The package Chronik.Akka does not contain Chronik.Cli, so no field or signature may name one of its types.</remarks>
 internal static class CommandLine
 {
+    /// <summary>In --set env:NAME, a variable has the key and the value. Every user of a machine can read its command lines.</summary>
+    private const string FromVariable = "env:";
+
     private static readonly Dictionary<string, string> Keys = new(StringComparer.Ordinal)
     {
         ["--data"] = "chronik.data",
@@ -127,10 +130,14 @@ internal static class CommandLine
 
     private static void AddOptions(ConfigurationLayers layers, ILookup<string, string> given)
     {
-        foreach (string pair in given["--set"])
+        foreach (string argument in given["--set"])
         {
+            string pair = argument.StartsWith(FromVariable, StringComparison.Ordinal)
+                ? layers.Variable(argument[FromVariable.Length..])
+                    ?? throw new ChronikStartException($"--set {argument}: this environment variable is not set")
+                : argument;
             int equals = pair.IndexOf('=', StringComparison.Ordinal);
-            if (equals <= 0) throw new ChronikStartException($"--set {pair}: must be KEY=VALUE");
+            if (equals <= 0) throw new ChronikStartException($"--set {argument}: must be KEY=VALUE");
             layers.AddOption("--set", pair[..equals].Trim(), pair[(equals + 1)..].Trim());
         }
 

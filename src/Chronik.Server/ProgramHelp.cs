@@ -55,6 +55,7 @@ internal static class ProgramHelp
           --bootstrap-expect N   How many nodes create the cluster, once                chronik.cluster.bootstrap-expect
           --config FILE          A HOCON file, or Kafka's server.properties; repeatable
           --set KEY=VALUE        One key; repeatable. Options override environment variables, and these override files
+          --set env:NAME         The same for a secret: the environment variable NAME has KEY=VALUE
           --check                Checks the options and files, shows whom each port admits, and starts nothing
           -v, --version          Prints the version
           -h, --help             Prints this text

@@ -23,6 +23,7 @@ public sealed class AppHostTests
         // Aspire chooses the broker's ports seconds before the broker binds them, and by default from the range of the other tests.
         builder.Configuration["DcpPublisher:ProxylessEndpointPortRangeStart"] = $"{FreePort.End}";
         IResourceBuilder<ChronikResource> kafka = builder.AddChronik("events").WithCommand(PathOf("chronik")).WithSchemaRegistry();
+        kafka.WithSetting("chronik.broker.delegation.token.secret.key", "sencha");
         builder.AddChronik("others").WithCommand("no-chronik");
         IResource service = builder.AddExecutable("service", "never-started", ".").WithReference(kafka).WithExplicitStart().Resource;
         builder.Services.AddLogging(logging => logging.AddProvider(log));
@@ -31,6 +32,11 @@ public sealed class AppHostTests
         await steps.RunAsync("start", app.StartAsync);
         await steps.RunAsync("become healthy", stop =>
             app.ResourceNotifications.WaitForResourceHealthyAsync("events", WaitBehavior.StopOnResourceUnavailable, stop));
+        CommandLineArgsCallbackContext command = new([], kafka.Resource) { ExecutionContext = builder.ExecutionContext };
+        foreach (CommandLineArgsCallbackAnnotation part in kafka.Resource.Annotations.OfType<CommandLineArgsCallbackAnnotation>())
+            await part.Callback(command);
+        Assert.Contains("--set", command.Args.OfType<string>());
+        Assert.DoesNotContain("sencha", string.Concat(command.Args.OfType<string>()), StringComparison.Ordinal);
         await steps.RunAsync("produce", async stop =>
         {
             ProducerConfig config = new() { BootstrapServers = await kafka.Resource.ConnectionStringExpression.GetValueAsync(stop) };

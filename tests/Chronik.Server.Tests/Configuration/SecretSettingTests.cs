@@ -2,8 +2,8 @@ using Chronik.Server.Configuration;
 
 namespace Chronik.Server.Tests;
 
-/// <summary>No address has a use for a login, so the start fails. Its message does not repeat the password.</summary>
-public sealed class AddressSecretTests
+/// <summary>Passwords stay out of the messages of a failed start, and need not be on the command line.</summary>
+public sealed class SecretSettingTests
 {
     private const string Mark = "S3cr3t";
 
@@ -29,5 +29,15 @@ public sealed class AddressSecretTests
             Assert.Contains(key, message, StringComparison.Ordinal);
             Assert.DoesNotContain(Mark, message, StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public void A_variable_can_hold_a_setting()
+    {
+        Assert.Equal("a=b", Parse("chronik.rack=a=b").Gateway.Rack);
+        Assert.Contains("is not set", Assert.Throws<ChronikStartException>(() => Parse(null)).Message, StringComparison.Ordinal);
+        Assert.Equal("--set env:ONE: must be KEY=VALUE", Assert.Throws<ChronikStartException>(() => Parse(Mark)).Message);
+
+        static ChronikOptions Parse(string? value) => CommandLine.Parse(["--set", "env:ONE"], name => name == "ONE" ? value : null, out _)!;
     }
 }
