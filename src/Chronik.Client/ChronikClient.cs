@@ -36,10 +36,10 @@ public sealed class ChronikClient : IChronikClient, IBroadcasts, IAsyncDisposabl
         options.Check();
         ILoggerFactory logs = services?.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
         _telemetry = new(services?.GetService<IMeterFactory>());
-        Cluster = new(options, logs.CreateLogger(ClientTelemetry.Name), _disposed.Token);
+        Cluster = new(options, logs.CreateLogger(ClientTelemetry.Name).Escaping(), _disposed.Token);
         Values = new(options.Json, services);
-        Queues = new(Cluster, Values, _telemetry, logs.CreateLogger(QueueWorker.LogCategory));
-        Broadcasts = new(Cluster, Values, _telemetry, logs.CreateLogger(ClientBroadcasts.LogCategory));
+        Queues = new(Cluster, Values, _telemetry, logs.CreateLogger(QueueWorker.LogCategory).Escaping());
+        Broadcasts = new(Cluster, Values, _telemetry, logs.CreateLogger(ClientBroadcasts.LogCategory).Escaping());
         _writers = new(Cluster, options.ForWriters);
         _readers = new(Cluster);
         _keys = new(_readers, Values);

@@ -29,7 +29,7 @@ public static class ChronikHostingExtensions
         return akka
             .WithActors(async (system, _, services) =>
             {
-                ILogger log = (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Chronik");
+                ILogger log = (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Chronik").Escaping();
                 StartTopics topics = new(options.Topics, options.TopicSettings);
                 await HostedBroker.StartAsync(system, loaded, topics, options.WorkerName, log).ConfigureAwait(false);
             })

@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Chronik.Client;
+using Chronik.Hosting;
 using Chronik.Model;
 
 namespace Chronik.Journal;
@@ -21,7 +22,7 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
     private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;
     private readonly JournalStore _store = JournalStore.Of(Context.System, JournalSettings.Read(section));
     private readonly ActorQueues _queues = new();
-    private readonly SnapshotGaps _gaps = new(Context.System.Log);
+    private readonly SnapshotGaps _gaps = new(Context.System.Log.Escaping());
 
     // An incarnation writes nothing after a failure: if its event 5 has lost a conflict, its event 6 would follow the winner's 5. The key
     // is the WriterGuid. All events of an incarnation share that string object, so the weak entry lives as long as it is needed.

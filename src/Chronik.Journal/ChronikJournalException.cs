@@ -1,10 +1,12 @@
+using Chronik.Client;
+
 namespace Chronik.Journal;
 
 /// <summary>The journal or the snapshot store could not start, write or read. The message says why.</summary>
 public sealed class ChronikJournalException : Exception
 {
     internal ChronikJournalException(string message, Exception? cause = null)
-        : base(message, cause)
+        : base(TerminalText.Escape(message), cause) // Akka.Persistence logs this message, which may quote a record.
     {
     }
 

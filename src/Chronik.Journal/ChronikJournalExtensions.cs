@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Persistence.Hosting;
+using Chronik.Hosting;
 
 namespace Chronik.Journal;
 
@@ -36,7 +37,7 @@ public static class ChronikJournalExtensions
             .AddHocon(plugins, HoconAddMode.Prepend)
             .AddHocon(RecoveryTimeoutFor(journal, options.Timeout), HoconAddMode.Append)
             .WithActors((system, _) => StartScheduler(system))
-            .WithActors((system, _) => StoreOf(system).StartAsync(system.Log))
+            .WithActors((system, _) => StoreOf(system).StartAsync(system.Log.Escaping()))
             .WithHealthCheck(options.Identifier, (system, _, cancel) => StoreOf(system).CheckHealthAsync(cancel), tags: ["ready"]);
 
         JournalStore StoreOf(ActorSystem system) => JournalStore.Of(system, JournalSettings.ReadAtPath(system, journal));

@@ -51,11 +51,12 @@ internal sealed record JournalStore(JournalTopic Events, JournalTopic Snapshots,
         {
             IActorCluster? own = settings.OwnCluster();
             JournalDialer dialer = new(() => own ?? IActorCluster.Of(system));
-            JournalTopic events = new(dialer, TopicSetup.ForEvents(settings, system.Log), settings, stop);
-            JournalTopic snapshots = new(dialer, TopicSetup.ForSnapshots(settings, system.Log), settings, stop);
-            EventReader reader = new(events, settings.SkippedOffsets, system.Log);
+            ILoggingAdapter log = system.Log.Escaping();
+            JournalTopic events = new(dialer, TopicSetup.ForEvents(settings, log), settings, stop);
+            JournalTopic snapshots = new(dialer, TopicSetup.ForSnapshots(settings, log), settings, stop);
+            EventReader reader = new(events, settings.SkippedOffsets, log);
             JournalStore store = new(events, snapshots, reader, new ActorIndexes(snapshots, reader, events, settings.EraseMs is not null));
-            if (settings.EraseMs is { } eraseMs) _ = Task.Run(new Eraser(store, eraseMs, system.Log).RunAsync, stop);
+            if (settings.EraseMs is { } eraseMs) _ = Task.Run(new Eraser(store, eraseMs, log).RunAsync, stop);
             return store;
         }
     }

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Chronik.Client;
 
 /// <summary>The recent failures of an application's writers and readers, for its health checks. Thread-safe.</summary>
+/// <remarks>.NET logs the description of a check, so its control characters are escaped.</remarks>
 internal sealed class ClientHealth
 {
     /// <summary>Retries that last longer than this count as a failure. A leader election takes less time.</summary>
@@ -22,7 +23,7 @@ internal sealed class ClientHealth
     /// <param name="partition">Null for the whole topic.</param>
     public void OnWriteFailed(string topic, int? partition, string problem)
     {
-        _writeProblems[(topic, partition)] = new(problem);
+        _writeProblems[(topic, partition)] = new(TerminalText.Escape(problem));
         if (!_nextCleaning.HasPassed) return;
         _nextCleaning = Deadline.In(Retention);
         foreach (KeyValuePair<(string, int?), Problem> old in _writeProblems.Where(one => one.Value.Expiry.HasPassed))
@@ -35,7 +36,7 @@ internal sealed class ClientHealth
         _writeProblems.TryRemove((topic, null), out _);
     }
 
-    public void OnReadFailed(string problem) => _readProblem = new(problem);
+    public void OnReadFailed(string problem) => _readProblem = new(TerminalText.Escape(problem));
 
     /// <param name="topic">Null for any.</param>
     public string? WhyWritesFail(string? topic = null)
@@ -60,7 +61,8 @@ internal sealed class ClientHealth
     public async Task<HealthCheckResult> CheckAsync(IDialer dialer, CancellationToken stop)
     {
         string? problem = await BrokerProbe.FindProblemAsync(dialer, ProbeTimeout + dialer.GetLoginTimeout, stop).ConfigureAwait(false);
-        return problem is null ? FindProblem() ?? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(problem);
+        if (problem is not null) return HealthCheckResult.Unhealthy(TerminalText.Escape(problem));
+        return FindProblem() ?? HealthCheckResult.Healthy();
     }
 
     private sealed record Problem(string Text)

@@ -15,7 +15,7 @@ internal sealed class ClientValues(JsonSerializerOptions json, IServiceProvider?
     private readonly ValueFormat _format = new(json)
     {
         FindsBaseClass = true,
-        Warn = problem => services?.GetService<ILoggerFactory>()?.CreateLogger(ClientTelemetry.Name).Warn(problem),
+        Warn = problem => services?.GetService<ILoggerFactory>()?.CreateLogger(ClientTelemetry.Name).Escaping().Warn(problem),
     };
 
     public byte[]? Write<T>(T? value)

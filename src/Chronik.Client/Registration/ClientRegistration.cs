@@ -111,7 +111,7 @@ internal sealed class ClientRegistration(string name)
     {
         if (options is not { GetLogin: null, User: not null, Password: not null, SaslMechanism: not SaslClient.Bearer }) return;
         if (services.GetService<IConfiguration>() is not { } configuration) return;
-        ILogger log = services.GetService<ILoggerFactory>()?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance;
+        ILogger log = services.GetService<ILoggerFactory>()?.CreateLogger(ClientTelemetry.Name).Escaping() ?? NullLogger.Instance;
         options.GetLogin = new ConfiguredLogin(configuration, name, configured, options, log.Warn).GetAsync;
     }
 

@@ -30,6 +30,9 @@ internal sealed class QueueHealth : IHealthCheck
 
         // Failing jobs usually have their cause elsewhere. A service that still takes requests must not lose them for that.
         HealthStatus status = problems.Any(problem => problem.IsStopped) ? context.Registration.FailureStatus : HealthStatus.Degraded;
-        return Task.FromResult(new HealthCheckResult(status, string.Join("; ", problems.Select(problem => problem.Cause))));
+
+        // .NET logs the description, and a cause may quote a record.
+        string causes = TerminalText.Escape(string.Join("; ", problems.Select(problem => problem.Cause)));
+        return Task.FromResult(new HealthCheckResult(status, causes));
     }
 }

@@ -36,7 +36,7 @@ internal sealed class ExternalCluster(string bootstrapServers, RemoteChronikOpti
     public async Task StartAsync(ActorSystem system)
     {
         IActorCluster.RequireNone(system);
-        _dialer.Warn = problem => system.Log.Warning("{0}", problem);
+        _dialer.Warn = problem => system.Log.Escaping().Warning("{0}", problem);
         await new StartTopics(options.Topics, options.TopicSettings).CreateAsync(Dialer, _dialer.Warn).ConfigureAwait(false);
         Shared = new(_dialer, IDialer.AnswerTimeout, options.MaxBufferedBytes);
         system.RegisterOnTermination(Shared.Dispose);

@@ -11,7 +11,7 @@ internal sealed class ProducerActor<T> : ReceiveActor
 {
     private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromMinutes(2); // Kafka's default for delivery.timeout.ms.
 
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = Context.GetLogger().Escaping();
     private readonly IActorCluster _cluster = IActorCluster.Of(Context.System);
     private readonly RecordFormat _format = new(Context.System);
     private readonly string _topic;

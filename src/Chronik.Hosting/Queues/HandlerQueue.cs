@@ -12,7 +12,7 @@ internal static class HandlerQueue
         Func<Received<T>, IServiceProvider, CancellationToken, Task> handler)
         where T : class
     {
-        ILogger log = services.GetRequiredService<ILoggerFactory>().CreateLogger(QueueWorker.LogCategory);
+        ILogger log = services.GetRequiredService<ILoggerFactory>().CreateLogger(QueueWorker.LogCategory).Escaping();
         ExternalDialer dialer = new(servers, options.Connection) { Warn = log.Warn };
         MessageReader messages = new(
             share.Topic, share.Group, new MessageFactory<T>(), new(services, options.Json),

@@ -32,7 +32,7 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
         IActorRef self = Self;
         ReadProblems problems =
             ActorReadProblems.Create(
-                Context.System, Context.GetLogger(), options.Topic, options.Group, failed => parent.Tell(failed, self));
+                Context.System, Context.GetLogger().Escaping(), options.Topic, options.Group, failed => parent.Tell(failed, self));
         _messages = new MessageReader(Context.System, options.Topic, options.Group, messages);
         _member = _subscriptions.Parked.TryTake(parent.Path, options) ?? new(IActorCluster.Of(Context.System).Dialer, options, problems);
         _member.Problems = problems;

@@ -34,13 +34,13 @@ internal sealed class RecordFormat
     {
         _setup = system.Settings.Setup;
         JsonSerializerOptions? json = Find<JsonSerializerOptions>();
-        _values = ValuesOfSystems.GetValue(system, own => new(json) { Warn = problem => own.Log.Warning("{0}", problem) });
+        _values = ValuesOfSystems.GetValue(system, own => new(json) { Warn = problem => own.Log.Escaping().Warning("{0}", problem) });
     }
 
     public RecordFormat(IServiceProvider services, JsonSerializerOptions? json)
     {
         _services = services;
-        ILogger? log = services.GetService<ILoggerFactory>()?.CreateLogger(QueueWorker.LogCategory);
+        ILogger? log = services.GetService<ILoggerFactory>()?.CreateLogger(QueueWorker.LogCategory).Escaping();
         _values = new(json) { Warn = problem => log?.Warn(problem) };
     }
 

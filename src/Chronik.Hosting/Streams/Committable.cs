@@ -1,3 +1,5 @@
+using Chronik.Client;
+
 namespace Chronik.Hosting;
 
 /// <summary>A record of a stream. Call <see cref="Ack"/> when you have processed it, also if you skip it.</summary>
@@ -16,7 +18,8 @@ public sealed class Committable<TRecord>
     /// <summary>The record.</summary>
     /// <exception cref="InvalidOperationException">The record cannot be read: see <see cref="Unreadable"/>.</exception>
     public TRecord Record => Unreadable is { } bad
-        ? throw new InvalidOperationException($"{bad.Topic}-{bad.Partition}: the record at offset {bad.Offset} is unreadable: {bad.Reason}")
+        ? throw new InvalidOperationException(
+            $"{bad.Topic}-{bad.Partition}: the record at offset {bad.Offset} is unreadable: {TerminalText.Escape(bad.Reason)}")
         : (TRecord)_message;
 
     /// <summary>The bytes of a record that cannot be read, and the reason; null if it can be read.</summary>

@@ -41,7 +41,7 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
             _runInStage = GetAsyncCallback<Action>(action => action());
             _cluster = IActorCluster.Of(system);
             ReadProblems problems =
-                ActorReadProblems.Create(system, Log, topic, group, failed => _runInStage(() => FailStage(failed.Cause)));
+                ActorReadProblems.Create(system, Log.Escaping(), topic, group, failed => _runInStage(() => FailStage(failed.Cause)));
             _consumer = new GroupConsumer(_cluster, topic, group, maxInFlight, problems);
             _consumer.Start(_cluster.Subscriptions.NextSourcePath());
 

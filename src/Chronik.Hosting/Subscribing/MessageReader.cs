@@ -37,7 +37,7 @@ internal sealed class MessageReader
     public MessageReader(ActorSystem system, string topic, string group, MessageFactory messages)
         : this(
             topic, group, messages, new RecordFormat(system), ActorTraces.Of(system.ChronikBootstrapServers(), topic, group),
-            fact => system.Log.Info("{0}", fact))
+            fact => system.Log.Escaping().Info("{0}", fact))
     {
     }
 

@@ -14,7 +14,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = Context.GetLogger().Escaping();
     private readonly IActorCluster _cluster = IActorCluster.Of(Context.System);
     private readonly ParentErrors _parentErrors = new(Context.System, Context.Parent);
     private readonly GroupConsumer _consumer;
