@@ -17,7 +17,7 @@ internal sealed class BearerReader(ListenerKeys keys)
     {
         BrokerKey url = Required("jwks.endpoint.url");
         if (!Uri.TryCreate(url.Text, UriKind.Absolute, out Uri? location) || !IsSafe(location))
-            throw new ChronikStartException($"{url.Full} = {Model.AddressText.WithoutSecrets(url.Text)}: must be https://..., or file:///...");
+            throw new ChronikStartException($"{url.Full} must be https://..., or file:///...");
         BearerKeys keySet = new(location, TimeProvider.System)
         {
             RefreshInterval = Milliseconds("jwks.endpoint.refresh.ms"),

@@ -67,7 +67,7 @@ internal sealed class AzureCredentials(AzureLocation location, Func<string, stri
         string text = Optional(EndpointVariable) ?? $"https://{location.Account}.blob.core.windows.net";
         if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? address)
             || address is not { Scheme: "http" or "https", Query: "", UserInfo: "" })
-            throw Wrong($"{EndpointVariable} is malformed. Set it to the address of the account's Blob service, without a query or a login");
+            throw Wrong($"{EndpointVariable} is malformed. Set it to the address of the account's Blob service, without query or login");
         if (needsTls && address.Scheme != "https") throw Wrong($"an identity needs TLS. Begin {EndpointVariable} with https://");
         return address;
     }

@@ -57,6 +57,7 @@ public sealed partial class ConfigurationReferenceTests
             You set keys in a [HOCON](https://github.com/lightbend/config/blob/main/HOCON.md) file (`--config FILE`), with
             `--set KEY=VALUE`, or with a short option such as `--data DIR` (`--help` lists them). The command line takes precedence. Keys
             below `akka` go to Akka.NET. Sizes are bytes, or for example `64 KiB`; durations for example `500 ms`, `10 s`, `5 m`.
+            Keep secrets off the command line: `--set env:NAME` reads `KEY=VALUE` from the environment variable NAME.
             `--config` also takes the [`server.properties`](import.md#settings) of a Kafka broker.
             [Topic settings](topic-settings.md) have their own page.
 
