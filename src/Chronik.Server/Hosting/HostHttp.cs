@@ -77,7 +77,7 @@ internal sealed class HostHttp
         return new(() => Shown(host.WhyNotReady), host.WhyNotCaughtUpAsync, () => Shown(host.ServingProblemText), NotFound);
 
         string? Shown(string? problem) => isGuarded && problem is not null && host.Node is { } node
-            ? new HiddenTopics(node.Metadata, sees: _ => false).Mask(problem)
+            ? new HiddenTopics(node.Metadata.Topics.ContainsKey, sees: _ => false).Mask(problem)
             : problem;
     }
 

@@ -48,6 +48,7 @@ public sealed class HttpPageTests
 
             Until a starting node has reached the controller, its status has `"isStarting": true`, and may list too few brokers and
             partitions. Scripts should wait until it is false.
+            With ACLs, reports have `(hidden)` in place of a topic that the caller may not describe, unless it has Alter on the cluster.
             An [unfit node](../troubleshooting.md#a-node-is-unfit) has the field `unfit`, with its `reason`, and the numbers of
             partitions that have `moved`, are `leaving` or are `staying`.
 

@@ -21,7 +21,7 @@ internal static class MovedRecords
         await host.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName(Target)]), Eventually.Timeout);
         using (KafkaClient client = await KafkaClient.ConnectAsync(host.KafkaEndpoints[0]))
             await client.CallAsync(KafkaClient.Produce("later", KafkaClient.Batch("a")), 9);
-        RejectFirst(host.Node.Find(new TopicPartition("later", 0))!);
+        RejectFirst(host.Node.Find(new TopicPartition("later", 0))!, Group);
         await MovedAsync("chronik.schedule.waiting", "chronik.dead.letters.waiting", "chronik.deliveries.blocked");
         await CreateAsync(Target, "errors.deadletterqueue.group.enable", "true");
         await MovedAsync("chronik.schedule.delivered", "chronik.dead.letters.written");
@@ -36,11 +36,12 @@ internal static class MovedRecords
         });
     }
 
-    private static void RejectFirst(Partition partition)
+    /// <summary>Lets a share group take the first record, and reject it.</summary>
+    public static void RejectFirst(Partition partition, string group)
     {
         (KafkaOffset first, ShareMember member) = (KafkaOffset.Zero, new("member", 1));
-        partition.Share(new CoordinatorOrder(Group, ShareOrderKind.Begin, new LeaderEpoch(1), first, _ => { }));
-        partition.Share(new AcquireShares(Group, null!, member, [new(first, first + 1, HasRecords: true)], 1, IsExact: true, _ => { }));
-        partition.Share(new AcknowledgeShares(Group, member, [new(first, first + 1, AcknowledgeType.Reject)], _ => { }));
+        partition.Share(new CoordinatorOrder(group, ShareOrderKind.Begin, new LeaderEpoch(1), first, _ => { }));
+        partition.Share(new AcquireShares(group, null!, member, [new(first, first + 1, HasRecords: true)], 1, IsExact: true, _ => { }));
+        partition.Share(new AcknowledgeShares(group, member, [new(first, first + 1, AcknowledgeType.Reject)], _ => { }));
     }
 }

@@ -14,14 +14,18 @@ namespace Chronik.WebConsole;
 /// Rows stay, because commands and scripts count them to learn whether work has ended. Other nodes send their problems as finished
 /// sentences, so each word of a sentence is looked up among the topics.
 /// </remarks>
+/// <param name="exists">Whether the cluster has a topic of this name.</param>
 /// <param name="sees">Whether the caller may see a topic; null if it sees all.</param>
-internal sealed partial class HiddenTopics(MetadataImage image, Func<string, bool>? sees)
+internal sealed partial class HiddenTopics(Func<string, bool> exists, Func<string, bool>? sees)
 {
     public const string Placeholder = "(hidden)";
 
     /// <summary>A caller with Alter on the cluster sees all: its commands follow topics by name, and it can change its own ACLs.</summary>
-    public static HiddenTopics From(HttpCaller caller, MetadataImage image) =>
-        new(image, caller.May(AclOperation.Alter, AclResourceType.Cluster, AclRule.ClusterName) ? null : caller.SeesTopic);
+    public static HiddenTopics From(HttpCaller caller, MetadataImage image)
+    {
+        bool seesAll = caller.May(AclOperation.Alter, AclResourceType.Cluster, AclRule.ClusterName);
+        return new HiddenTopics(image.Topics.ContainsKey, seesAll ? null : caller.SeesTopic);
+    }
 
     /// <summary>The names of internal topics are the same in all clusters, so they are no secret.</summary>
     public bool Contains(string topic) => sees is not null && !TopicNames.IsInternal(topic) && !sees(topic);
@@ -69,7 +73,7 @@ internal sealed partial class HiddenTopics(MetadataImage image, Func<string, boo
     {
         string bare = word.TrimEnd('.');
         string[] readings = [word, bare, TopicOf(bare)];
-        return Array.Find(readings, reading => image.Topics.ContainsKey(reading)) is { } topic ? MaskStart(word, topic) : word;
+        return readings.FirstOrDefault(exists) is { } topic ? MaskStart(word, topic) : word;
     }
 
     private string MaskStart(string text, string topic) => Contains(topic) ? Placeholder + text[topic.Length..] : text;

@@ -173,16 +173,19 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         return context.Response.Body.WriteAsync(HiddenFrom(context).ToJson(report, type), context.RequestAborted).AsTask();
     }
 
+    /// <summary>Answers 403 if the request names a topic that its caller may not describe, whether or not that exists.</summary>
+    private async Task<bool> RefusesTopicAsync(HttpContext context, string? topic)
+    {
+        if (topic is null || !HiddenFrom(context).Contains(topic)) return false;
+        string refusal = $"{HttpCaller.Of(context).Client.Principal} needs the permission Describe on this topic";
+        await FailAsync(context, StatusCodes.Status403Forbidden, refusal, KafkaError.TopicAuthorizationFailed).ConfigureAwait(false);
+        return true;
+    }
+
     private async Task StatusAsync(HttpContext context)
     {
         string? topic = context.Request.Query["topic"];
-        if (topic is not null && HiddenFrom(context).Contains(topic))
-        {
-            string refusal = $"{HttpCaller.Of(context).Client.Principal} needs the permission Describe on this topic";
-            await FailAsync(context, StatusCodes.Status403Forbidden, refusal, KafkaError.TopicAuthorizationFailed).ConfigureAwait(false);
-            return;
-        }
-
+        if (await RefusesTopicAsync(context, topic).ConfigureAwait(false)) return;
         ClusterStatus status = await Node.Operator.DescribeAsync(topic).ConfigureAwait(false);
         await ReportAsync(context, StatusCodes.Status200OK, status, ClusterJson.Default.ClusterStatus).ConfigureAwait(false);
     }
@@ -323,6 +326,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     private async Task ListBackedUpTopicsAsync(HttpContext context)
     {
         string? name = context.Request.RouteValues["topic"] as string;
+        if (await RefusesTopicAsync(context, name).ConfigureAwait(false)) return;
         List<KeptTopicAnswer> topics = await Node.Backup.ListAsync(name, context.RequestAborted).ConfigureAwait(false);
         HiddenTopics hidden = HiddenFrom(context);
         topics = topics.FindAll(topic => !hidden.Contains(topic.Name));
