@@ -27,7 +27,7 @@ internal sealed class BearerReader(ListenerKeys keys)
     {
         BrokerKey url = Required("jwks.endpoint.url");
         if (!Uri.TryCreate(url.Text, UriKind.Absolute, out Uri? location) || !IsSafe(location))
-            throw new ChronikStartException($"{url.Full} = {url.Text}: must be https://..., or file:///...");
+            throw new ChronikStartException($"{url.Full} must be https://..., or file:///...");
         TrustStore? authorities = location.Scheme == Uri.UriSchemeHttps ? ReadAuthorities(port, warnings) : null;
         BearerKeys keySet = new(location, TimeProvider.System, authorities)
         {
