@@ -45,6 +45,20 @@ public sealed class AddedPartitionIdTests
         Assert.Contains("no controller answers", write.RetryReason);
     }
 
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task A_cancellation_is_not_acknowledged_if_its_topic_was_deleted_before_the_search()
+    {
+        await using NodeFixture node = await NodeFixture.StartAsync();
+        Partition first = await CreateScheduleAsync(node);
+        RecordBatchBuilder cancellation = BatchWith(ScheduleHeaders.Cancel);
+        ScheduleIds deleted = node.Node.Schedules with { ReadMetadata = () => Task.FromResult<MetadataImage?>(MetadataImage.Empty) };
+
+        AppendResult answer = await WriteOf(deleted, node, first, cancellation).FinishAsync(await node.AppendAsync(first, cancellation));
+
+        Assert.Equal(KafkaError.NotEnoughReplicasAfterAppend, answer.Error);
+    }
+
     private static async Task<Partition> CreateScheduleAsync(NodeFixture node)
     {
         await node.CreateAsync("orders");

@@ -155,8 +155,10 @@ internal sealed class IdWrite
     private async Task<FoundIds> FindAsync()
     {
         if (await _node.ReadMetadata() is not { } image) return new FoundIds([], "an added partition: no controller answers");
-        int partitionCount = image.TopicsById.GetValueOrDefault(_partition.Topic)?.Partitions.Length ?? 0;
-        return await _node.Search.FindAsync(_partition, partitionCount, Ids);
+
+        // An undo brings the other partitions back, with the records that this batch has not cancelled.
+        if (!image.TopicsById.TryGetValue(_partition.Topic, out TopicImage? topic)) return new FoundIds([], "a deleted partition");
+        return await _node.Search.FindAsync(_partition, topic.Partitions.Length, Ids);
     }
 
     /// <summary>Pairs the batch's last record for each id and key with the records that it matches in other partitions.</summary>
