@@ -1,7 +1,8 @@
 # For `condition: chronik.enabled` in a chart that depends on this one.
 enabled: true
 
-# The name of the StatefulSet and of the service. Empty: that of the release, or RELEASE-chronik in a dependency. It cannot change later.
+# The name of the StatefulSet and of the service. It cannot change later.
+# Empty: that of the release, or RELEASE-chronik in a dependency that `helm install` installs.
 fullnameOverride: ""
 
 # The number of nodes. You can raise it at any time. To lower it, follow docs/operate/kubernetes.md.

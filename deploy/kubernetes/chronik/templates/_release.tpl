@@ -17,7 +17,9 @@ Looks at the cluster once, and keeps the result in .chronik of the chart's conte
 {{- $installed = .metadata.name }}
 {{- end }}
 {{- end }}
-{{- $usual := include "chronik.isDependency" . | empty | ternary .Release.Name (printf "%s-%s" .Release.Name .Chart.Name | lower) }}
+{{- /* A tool that cannot look may be upgrading an installed dependency, whose pods would get empty disks under another name. */}}
+{{- $isNewDependency := and (include "chronik.isDependency" .) $budgets | empty | not }}
+{{- $usual := $isNewDependency | ternary (printf "%s-%s" .Release.Name .Chart.Name | lower) .Release.Name }}
 {{- $name := .Values.fullnameOverride | default $installed | default $usual }}
 {{- if and $installed (ne $name $installed) }}
 {{- fail (printf "pods named %s would start with empty disks: set fullnameOverride=%s, or uninstall first" $name $installed) }}
