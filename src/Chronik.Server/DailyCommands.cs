@@ -1,5 +1,6 @@
 using Chronik.Broker.Transport;
 using Chronik.Cli;
+using Chronik.Server.Configuration;
 using Chronik.Server.Endpoints;
 
 namespace Chronik.Server;
