@@ -51,6 +51,8 @@ public sealed class WholeUndoTests : IDisposable
         await using TestCluster cluster = await StartAsync();
         NodeProcess node = cluster.Nodes[0];
         await node.RunAsync("group config workers share.auto.offset.reset=earliest");
+        await node.RunAsync("produce orders", "bad\n");
+        await node.RunAsync("consume orders --share-group workers --reject"); // It counts as dropped, but no deletion has dropped it.
         await node.RunAsync("produce orders", "tea\n");
         Assert.Equal("tea\n", await node.RunAsync("consume orders --share-group workers"));
         await node.RunAsync("produce orders", "rye\noat\n");

@@ -11,6 +11,12 @@ internal sealed record ShareState(LeaderEpoch Epoch, KafkaOffset Start, Immutabl
 {
     internal DroppedRecords Dropped { get; init; }
 
+    /// <summary>
+    /// How far deletions of unfinished records have moved <see cref="Start"/> since the group last moved it. It is only in memory. A
+    /// checkpoint gives the count of all dropped records instead, which may be more.
+    /// </summary>
+    internal long DeletedUnfinished { get; init; }
+
     internal KafkaOffset? FirstDead
     {
         get

@@ -63,7 +63,11 @@ internal sealed class ShareStates
         if (Find(change.GroupId) is not { } state) return this;
         LeaderEpoch epoch = change.Epoch.Value > state.Epoch.Value ? change.Epoch : state.Epoch;
         DroppedRecords dropped = change.Dropped.Count > 0 ? change.Dropped : state.Dropped;
-        return With(change.GroupId, state.With(change.Start, change.Ranges) with { Epoch = epoch, Dropped = dropped });
+        ShareState next = state.With(change.Start, change.Ranges);
+        long deleted = next.Start == state.Start ? state.DeletedUnfinished : 0;
+        bool isMovedByDeletion = change.Start > state.Start && dropped.Count > state.Dropped.Count;
+        if (isMovedByDeletion) deleted = state.DeletedUnfinished + (next.Start - state.Start);
+        return With(change.GroupId, next with { Epoch = epoch, Dropped = dropped, DeletedUnfinished = deleted });
     }
 
     private ShareStates With(string groupId, ShareState state) =>
@@ -93,7 +97,8 @@ internal sealed class ShareStates
             string id = reader.ReadString();
             LeaderEpoch epoch = new(reader.ReadInt32());
             ShareState state = new(epoch, new KafkaOffset(reader.ReadInt64()), [.. ReadRanges(reader)]);
-            states = states.With(id, isExtended ? state with { Dropped = DroppedRecords.ReadFrom(reader) } : state);
+            DroppedRecords dropped = isExtended ? DroppedRecords.ReadFrom(reader) : default;
+            states = states.With(id, state with { Dropped = dropped, DeletedUnfinished = dropped.Count });
         }
 
         return states;
