@@ -31,7 +31,7 @@ internal static class HostStorage
                 using (storage) TakeOverWrites.KeepFilled(storage);
                 TakeOverPlan plan;
                 using (NodeStorage filled = OpenFolder()) plan = TakeOverWrites.AddMissing(filled);
-                using (NodeStorage whole = OpenFolder()) TakeOverWrites.Write(whole, plan, time);
+                using (NodeStorage whole = OpenFolder()) TakeOverWrites.Write(whole, plan, options.Broker, time);
                 storage = OpenFolder();
             }
 

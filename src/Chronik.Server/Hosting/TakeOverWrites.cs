@@ -1,4 +1,5 @@
 using Chronik.Broker.Operations;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Persistence;
 using Chronik.Replication;
@@ -40,11 +41,12 @@ internal sealed class TakeOverWrites : IWalCompletion
     /// Step 3: writes to every partition's log that this node is its only member, how open transactions end, and the lost deliveries.
     /// </summary>
     /// <exception cref="StorageException">Writing failed.</exception>
-    public static void Write(NodeStorage storage, TakeOverPlan plan, TimeProvider time)
+    public static void Write(NodeStorage storage, TakeOverPlan plan, BrokerSettings settings, TimeProvider time)
     {
         CopiedTransactions transactions = TransactionVerdicts.Find(storage, IsPartition, plan.Image);
         long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        ILookup<PartitionId, byte[]> lost = LostDeliveries.Find(storage, IsPartition, plan.IdOf);
+        ILookup<PartitionId, byte[]> lost = LostDeliveries.Find(storage, IsPartition, plan.IdOf, target =>
+            TopicConfigs.Parse(plan.Image, plan.Image.TopicsById[target.Topic], storage.Identity.NodeId, settings).TimestampAfterMaxMs);
         IReadOnlyList<WalWrite> writes = TakeOver.Writes(storage, IsPartition, transactions, nowMs, plan.GapsOf, lost);
         TakeOverWrites completion = new(writes.Count);
         foreach (WalWrite write in writes)

@@ -85,6 +85,7 @@ public sealed class DeadLetterTests : DeliveryRig
         RecordBatchView first = new(refused.Batch), later = new(TakeDelivery().Batch);
 
         Assert.InRange(later.BaseTimestamp - first.BaseTimestamp, 7_200_000, 7_300_000);
+        Assert.Equal(refused.MadeAtMs, Assert.Single(_replica.View.Deliveries.Open).Value.MadeAtMs); // The backup still waits for it.
         Assert.Equal(
             (later.BaseTimestamp, first.ProducerId, first.BaseSequence), (later.MaxTimestamp, later.ProducerId, later.BaseSequence));
     }

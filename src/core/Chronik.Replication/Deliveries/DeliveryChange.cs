@@ -7,6 +7,12 @@ namespace Chronik.Replication;
 internal sealed record Delivery(TopicPartition Target, byte[] Batch)
 {
     public int Records => new RecordBatchView(Batch).RecordCount;
+
+    /// <summary>The timestamp of the delivery's first form. It tells deliveries apart, because a retry may change all else.</summary>
+    public long MadeAtMs => FormerMs ?? new RecordBatchView(Batch).MaxTimestamp;
+
+    /// <summary>The <see cref="MadeAtMs"/> of the form that this one replaces. It is only in memory.</summary>
+    public long? FormerMs { private get; init; }
 }
 
 /// <summary>
@@ -28,6 +34,9 @@ internal sealed record DeliveryChange(string Source, Delivery? Open)
 
     /// <summary>The share group's records whose dead letters are in the delivery.</summary>
     public IReadOnlyList<ShareRange> Finished { get; init; } = [];
+
+    /// <summary>True if a retry has changed the open delivery. Such a change takes no records from the source.</summary>
+    public bool Replaces => Open is not null && Cursor is null && Finished.Count == 0;
 
     /// <exception cref="InvalidDataException">The payload has an unknown version.</exception>
     public static DeliveryChange ReadFrom(BinaryReader reader)

@@ -19,8 +19,12 @@ internal sealed record DeliveryStates(ImmutableSortedDictionary<string, Delivery
     }
 
     /// <summary>Applying several entries a second time, in their order, changes nothing.</summary>
-    public DeliveryStates With(DeliveryChange change) =>
-        new(change.Open is null ? Open.Remove(change.Source) : Open.SetItem(change.Source, change.Open), change.Cursor ?? Cursor);
+    public DeliveryStates With(DeliveryChange change)
+    {
+        Delivery? open = change.Open;
+        if (change.Replaces && Open.TryGetValue(change.Source, out Delivery? former)) open = open! with { FormerMs = former.MadeAtMs };
+        return new(open is null ? Open.Remove(change.Source) : Open.SetItem(change.Source, open), change.Cursor ?? Cursor);
+    }
 
     /// <summary>Writes the changes that lead to this state.</summary>
     public void WriteTo(BinaryWriter writer)

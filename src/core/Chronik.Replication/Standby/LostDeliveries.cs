@@ -10,13 +10,12 @@ namespace Chronik.Replication;
 /// </summary>
 internal static class LostDeliveries
 {
-    /// <summary>By default, a producer's timestamp may be so far ahead (message.timestamp.after.max.ms).</summary>
-    private const long ClockSkewMs = TimeSpan.MillisecondsPerHour;
-
     /// <summary>The batches by their targets, each source's in their order.</summary>
     /// <param name="idOf">Returns null for a partition that does not exist.</param>
+    /// <param name="aheadMsOf">How far the timestamps of a partition's producers may be ahead.</param>
     public static ILookup<PartitionId, byte[]> Find(
-        NodeStorage storage, Func<PartitionId, bool> isPartition, Func<TopicPartition, PartitionId?> idOf)
+        NodeStorage storage, Func<PartitionId, bool> isPartition, Func<TopicPartition, PartitionId?> idOf,
+        Func<PartitionId, long> aheadMsOf)
     {
         List<(PartitionId Target, byte[] Batch)> lost = [];
         Dictionary<PartitionId, Dictionary<long, int>> lastSequences = [];
@@ -36,7 +35,7 @@ internal static class LostDeliveries
                 if (lastKept == batches.Count - 1) continue;
 
                 // A target with much later records has forgotten the producer, or was created again. Old values must not follow new ones.
-                long keptBeforeMs = NewestTimestamp(storage, target) - ClockSkewMs - DeliverySender.AgeMaxMs;
+                long keptBeforeMs = Math.Max(0, NewestTimestamp(storage, target) - DeliverySender.AgeMaxMs) - aheadMsOf(target);
                 IEnumerable<byte[]> unknown = batches.Skip(lastKept + 1);
                 lost.AddRange(unknown.Where(one => new RecordBatchView(one).MaxTimestamp >= keptBeforeMs).Select(one => (target, one)));
             }
@@ -59,9 +58,7 @@ internal static class LostDeliveries
             if (entry.Kind != EntryKind.Move) continue;
             DeliveryChange change = DeliveryChange.Read(Read(entry));
             bool isSchedule = change.Source == DeliveryChange.Schedule;
-            // A retry may replace the open delivery. Such a change takes no records from the source.
-            bool replaces = change is { Open: not null, Cursor: null, Finished.Count: 0 };
-            bool isWanted = !replaces && !(isSchedule && isCancelled);
+            bool isWanted = !change.Replaces && !(isSchedule && isCancelled);
             if (isWanted && states.Open.TryGetValue(change.Source, out Delivery? open)) ended.Add((change.Source, open));
             states = states.With(change);
             if (isSchedule) (scheduled, isCancelled) = (Track(states), false);

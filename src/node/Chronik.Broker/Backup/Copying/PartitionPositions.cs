@@ -2,7 +2,6 @@ using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
-using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 
 namespace Chronik.Broker.Backup;
@@ -16,7 +15,7 @@ internal readonly record struct PartitionPositions(ShareStates Shares, bool HasC
     public static PartitionPositions Of(NodeContext node, PartitionId id, PartitionView view)
     {
         bool hasCopy = view.Config.IsCopied || !view.Remote.Listed.IsEmpty;
-        bool hasDropped = view.Shares.Groups.Values.Any(state => state.Dropped.Count > 0 && state.Start == view.LogStartOffset);
+        bool hasDropped = view.Shares.Groups.Values.Any(state => state.DeletedUnfinished > 0 && state.Start == view.LogStartOffset);
         return new(view.Shares, hasCopy, hasCopy ? CursorOf(node, id, view) : null, hasDropped ? view.LogStartOffset : null);
     }
 
@@ -25,7 +24,7 @@ internal readonly record struct PartitionPositions(ShareStates Shares, bool HasC
     /// record's delivery has arrived.
     /// </summary>
     public static bool IsAnyOpen(IEnumerable<Delivery> deliveries, PartitionView view) =>
-        deliveries.Any(delivery => view.Deliveries.Open.Values.Any(open => IsSame(delivery, open)));
+        deliveries.Any(delivery => view.Deliveries.Open.Values.Any(open => open.MadeAtMs == delivery.MadeAtMs));
 
     /// <summary>True if both have the same groups, and either both or none has a schedule.</summary>
     public bool HasReadersOf(PartitionPositions other) =>
@@ -40,7 +39,7 @@ internal readonly record struct PartitionPositions(ShareStates Shares, bool HasC
     }
 
     /// <summary>A deletion moves a group past its unfinished jobs. An undo brings these back, so the group must begin with them.</summary>
-    private long StartOf(ShareState state) => Math.Max(0, state.Start.Value - (state.Start == DroppedTo ? state.Dropped.Count : 0));
+    private long StartOf(ShareState state) => Math.Max(0, state.Start.Value - (state.Start == DroppedTo ? state.DeletedUnfinished : 0));
 
     private static StoredCursor? Describe(ScheduleCursor? cursor) => cursor is null
         ? null
@@ -49,12 +48,6 @@ internal readonly record struct PartitionPositions(ShareStates Shares, bool HasC
             Ahead = Describe(cursor.Ahead),
             RepeatsTo = cursor.RepeatsTo > cursor.Oldest ? cursor.RepeatsTo : null,
         };
-
-    /// <summary>
-    /// Compares by timestamp: a delivery keeps it when it gets another producer id or target, or loses cancelled records.
-    /// </summary>
-    private static bool IsSame(Delivery first, Delivery second) =>
-        new RecordBatchView(first.Batch).MaxTimestamp == new RecordBatchView(second.Batch).MaxTimestamp;
 
     /// <summary>Null if the schedule's target is not copied, or if a restored schedule still waits for schedule.resume.at.</summary>
     private static ScheduleCursor? CursorOf(NodeContext node, PartitionId id, PartitionView view)
