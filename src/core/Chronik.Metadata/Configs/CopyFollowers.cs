@@ -37,7 +37,7 @@ internal static class CopyFollowers
         // The metadata do not say which topics a group reads. So only a name such as dlq.orders ties letters to one topic.
         bool MayHaveLettersOfSource(TopicImage topic)
         {
-            if (topic.Configs.GetValueOrDefault(DeadLetterConfigs.Consent) != "true") return false;
+            if (!DeadLetterConfigs.Consents(topic)) return false;
             string queue = topic.Name[(topic.Name.IndexOf('.', StringComparison.Ordinal) + 1)..];
             return queue == topic.Name || sources.Contains(queue) || !image.Topics.ContainsKey(queue);
         }

@@ -31,6 +31,9 @@ internal static class DeadLetterConfigs
             with { Check = ConfigValues.OneOf("false") },
     ];
 
+    /// <summary>True if share groups may use a topic for their dead letters.</summary>
+    public static bool Consents(TopicImage topic) => bool.TryParse(topic.Configs.GetValueOrDefault(Consent), out bool consents) && consents;
+
     /// <summary>Null for a group without dead letters.</summary>
     public static DeadLetterConfig? Parse(MetadataImage image, string group)
     {

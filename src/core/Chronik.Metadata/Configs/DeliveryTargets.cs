@@ -74,7 +74,7 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
         DeliveryTarget target = ForSchedule(name);
         if (target.Config is null) return target;
         if (target.Config.IsCompacted) return DeliveryTarget.Refusing(name, Compacted);
-        return image.Topics[name].Configs.GetValueOrDefault(DeadLetterConfigs.Consent) == "true"
+        return DeadLetterConfigs.Consents(image.Topics[name])
             ? target
             : DeliveryTarget.Refusing(name, $"needs {DeadLetterConfigs.Consent}=true");
     }

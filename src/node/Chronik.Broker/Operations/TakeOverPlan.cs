@@ -53,7 +53,7 @@ internal sealed class TakeOverPlan
         foreach (TopicImage topic in Image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
             if (ScheduleConfigs.TargetOf(topic.Configs) is { } target) yield return (target, topic.Name);
-            if (topic.Configs.GetValueOrDefault(DeadLetterConfigs.Consent) == "true") yield return (topic.Name, null);
+            if (DeadLetterConfigs.Consents(topic)) yield return (topic.Name, null);
         }
     }
 

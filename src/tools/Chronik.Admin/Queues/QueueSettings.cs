@@ -10,7 +10,4 @@ internal static class QueueSettings
         image.ConfigsOf(ConfigResource.OfGroup(group)).GetValueOrDefault(DeadLetterConfigs.Topic) is { Length: > 0 } topic ? topic : null;
 
     public static string? ScheduleTargetOf(TopicImage topic) => ScheduleConfigs.TargetOf(topic.Configs);
-
-    public static bool TakesDeadLetters(TopicImage topic) =>
-        bool.TryParse(topic.Configs.GetValueOrDefault(DeadLetterConfigs.Consent), out bool takes) && takes;
 }

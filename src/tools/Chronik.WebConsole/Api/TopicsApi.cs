@@ -59,7 +59,7 @@ internal static class TopicsApi
         {
             KeyIndex = topic.Configs.GetValueOrDefault(TopicConfigs.KeyIndex, "off"),
             ScheduleTarget = target is null || call.Caller.SeesTopic(target) ? target : HiddenTopics.Placeholder,
-            TakesDeadLetters = QueueSettings.TakesDeadLetters(topic),
+            TakesDeadLetters = DeadLetterConfigs.Consents(topic),
         };
     }
 

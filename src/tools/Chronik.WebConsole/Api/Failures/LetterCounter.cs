@@ -88,7 +88,7 @@ internal sealed class LetterCounter(ConsoleApi api, HttpCaller caller)
         TopicImage[] topics =
         [
             .. api.Node.Metadata.Topics.Values
-                .Where(topic => QueueSettings.TakesDeadLetters(topic) && caller.May(AclOperation.Read, AclResourceType.Topic, topic.Name)),
+                .Where(topic => DeadLetterConfigs.Consents(topic) && caller.May(AclOperation.Read, AclResourceType.Topic, topic.Name)),
         ];
         Dictionary<string, LogFigures?[]> logs = await ClusterLogs.CollectAsync(api.Node, [.. topics.Select(topic => topic.Name)]);
         return topics.ToDictionary(topic => topic.Name, topic => Extent.Of(topic.Id, logs.GetValueOrDefault(topic.Name)));
