@@ -48,7 +48,11 @@ public sealed class MoveTests : IAsyncLifetime
     {
         await _cluster.LoseNodeAsync(3);
         await Eventually.GetAsync(() => _shell.RunAsync($"cluster unregister 3 -b {Second}"), answer => answer.Code == 0);
-        await Eventually.GetAsync(() => RunAsync("cluster quorum"), quorum => !quorum.Contains("\n3\t", StringComparison.Ordinal));
+
+        // The command fails while the other two elect a controller.
+        await Eventually.GetAsync(
+            () => _shell.RunAsync($"cluster quorum -b {Second}"),
+            quorum => quorum.Code == 0 && !quorum.Output.Contains("\n3\t", StringComparison.Ordinal));
     }
 
     private async Task AssertThrottleAsync(bool isSet)
