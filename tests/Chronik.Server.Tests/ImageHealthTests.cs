@@ -36,6 +36,7 @@ public sealed class ImageHealthTests : IDisposable
         ChronikHost secure = await rig.StartAloneAsync(
             [("chronik.http", "https://127.0.0.1:0"), ("chronik.broker.ssl.keystore.location", keyStore)]);
         Assert.Equal(0, Check("--set", $"chronik.http=https://0.0.0.0:{secure.HttpAddress.Port}").Code);
+        Assert.Equal(0, Check("--http", $"0.0.0.0:{secure.HttpAddress.Port}").Code); // As if only a file had turned TLS on.
     }
 
     private (int Code, string Output) Check(params string[] arguments)

@@ -134,16 +134,19 @@ internal sealed class NodeEndpoints
     private static string? CertificateFor(Listener port) =>
         port.Tls is { Clients: ClientCertificates.Required } tls ? $"a certificate of {Path.GetFileName(tls.Files.TrustStore)}" : null;
 
-    private static bool SharesAuthority(NodeEndpoint kafka, NodeEndpoint other) =>
-        kafka.Port.Tls is { Clients: not ClientCertificates.None } tls && tls.Files.TrustStore == other.Port.Tls?.Files.TrustStore;
+    private static bool SharesAuthority(Listener kafka, Listener other) =>
+        kafka.Tls is { Clients: not ClientCertificates.None } tls && tls.Files.TrustStore == other.Tls?.Files.TrustStore;
 
     private static bool AdmitsAllCertificatesOf(NodeEndpoint kafka, NodeEndpoint http) =>
-        SharesAuthority(kafka, http) && kafka.NeedsProof && kafka.Port.Info is { HasLogin: false, Names: null };
+        SharesAuthority(kafka.Port, http.Port) && kafka.NeedsProof && kafka.Port.Info is { HasLogin: false, Names: null };
 
-    /// <summary>True if a caller of the HTTP port can show what one of the Kafka listeners asks for.</summary>
-    private static bool CanLogIn(ChronikOptions options) => options.Kafka.Any(kafka => kafka.Info.HasLogin
-        ? HttpAccessPolicy.HasPasswords(kafka.Info)
-        : kafka.Tls is { Clients: not ClientCertificates.None } && options.Http.Tls is { Clients: not ClientCertificates.None });
+    /// <summary>True if a caller of the HTTP port can show all that one of the Kafka listeners asks for.</summary>
+    private static bool CanLogIn(ChronikOptions options) => options.Kafka.Any(kafka =>
+    {
+        bool takesCertificates = options.Http.Tls is { Clients: not ClientCertificates.None } && SharesAuthority(kafka, options.Http);
+        if (!kafka.Info.HasLogin) return takesCertificates;
+        return HttpAccessPolicy.HasPasswords(kafka.Info) && (takesCertificates || CertificateFor(kafka) is null);
+    });
 
     private NodeEndpoint WithWarning(NodeEndpoint endpoint, Func<NodeEndpoint, string?> weaknessOf) =>
         !endpoint.IsLocal && !_insecure.Contains(endpoint.Name) && weaknessOf(endpoint) is { } weakness
@@ -236,7 +239,7 @@ internal sealed class NodeEndpoints
         // Clients are assumed to use the inter-broker listener, too, unless other machines can reach another listener.
         NodeEndpoint[] others = [.. Kafka.Where(kafka => kafka.Name != _interBroker)];
         IEnumerable<NodeEndpoint> forClients = others.All(kafka => kafka.IsLocal) ? Kafka : others;
-        return forClients.FirstOrDefault(kafka => SharesAuthority(kafka, nodes)) is { } shared
+        return forClients.FirstOrDefault(kafka => SharesAuthority(kafka.Port, nodes.Port)) is { } shared
             ? $"trusts the same authorities as {shared.Name}, so a client whose certificate has a host name can join as a node: "
                 + "give inter.broker.listener.name a listener for nodes alone, with its own ssl.truststore.location"
             : null;

@@ -90,6 +90,19 @@ public sealed class EndpointTests
     }
 
     [Fact]
+    public void Without_ACLs_the_own_machine_can_always_operate_a_node()
+    {
+        foreach (ChronikOptions options in Combinations().Where(one => one.Cluster!.TlsMode == PeerTlsMode.Off))
+        {
+            HttpAccessPolicy policy = new NodeEndpoints(options).HttpPolicy;
+            string? certificate = options.Http.Tls is { Clients: not ClientCertificates.None } ? "CN=erin" : null;
+            CallerOrigin caller = new(true, IPAddress.Loopback, HasPassword: false, certificate);
+            bool canLogIn = policy.HasKafkaIdentity(caller) || policy.HasKafkaIdentity(caller with { HasPassword = true });
+            Assert.True(canLogIn || !policy.AsksOperator(caller));
+        }
+    }
+
+    [Fact]
     public void A_caller_without_an_identity_is_a_client_only_where_all_Kafka_listeners_admit_one()
     {
         foreach (ChronikOptions options in Combinations().Where(one => one.Cluster!.TlsMode == PeerTlsMode.Off))

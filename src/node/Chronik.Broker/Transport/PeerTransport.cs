@@ -306,7 +306,10 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
             string refusal = _tls?.FindRefusal(socket, greeting.From)
                 ?? (greeting.Text == self ? "" : $"it looks for {greeting.Text}, this is {self}");
             await new Greeting(self, refusal).SendAsync(socket).ConfigureAwait(false);
-            if (refusal.Length > 0) throw new PeerRejectedException($"is refused: {refusal}") { Node = greeting.From };
+
+            // A stranger chooses the name in its greeting, so the log has its real address.
+            string? name = _tls is not null && socket.Certificate is null ? null : greeting.From;
+            if (refusal.Length > 0) throw new PeerRejectedException($"is refused: {refusal}") { Node = name };
             IPEndPoint from = IPEndPoint.Parse(endpoint);
             Address peer = new(SchemeIdentifier, System.Name, $"{from.Address}", from.Port);
             upstream.Notify(new InboundAssociation(AddConnection(peer, greeting.From, socket)));
