@@ -35,7 +35,7 @@ public sealed class TakeOverDeliveryTests
         {
             // As the program does at its first start after the take-over.
             TakeOverPlan plan = new(storage);
-            ILookup<PartitionId, byte[]> lost = LostDeliveries.Find(storage, IsPartition, plan.IdOf);
+            ILookup<PartitionId, byte[]> lost = LostDeliveries.Find(storage, IsPartition, plan.IdOf, _ => 3_600_000);
             Assert.Equal(lostBatches, lost[target].Count());
             foreach (WalWrite write in TakeOver.Writes(storage, IsPartition, CopiedTransactions.None, nowMs: 0, plan.GapsOf, lost))
                 storage.Wal.Append(write);
