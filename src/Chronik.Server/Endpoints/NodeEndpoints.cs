@@ -229,8 +229,10 @@ internal sealed class NodeEndpoints
     private string? NodesWeakness(NodeEndpoint nodes)
     {
         if (nodes.NeedsProof) return SharedAuthorityWeakness(nodes);
-        return IsKafkaSecured || _isKafkaLocal
-            ? $"lets anybody join as a node, who can then read and change everything, passwords and ACLs included: {NodesAdvice}"
+        const string Open = "lets anybody join as a node, who can then read and change everything";
+        if (IsKafkaSecured) return $"{Open}, passwords and ACLs included: {NodesAdvice}";
+        return _isKafkaLocal
+            ? $"{Open}, although only this machine reaches the Kafka listeners: give them another address (--kafka), or {NodesAdvice}"
             : null;
     }
 

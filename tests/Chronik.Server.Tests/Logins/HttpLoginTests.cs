@@ -43,7 +43,8 @@ public sealed class HttpLoginTests
               username="admin" password="second";
             """);
         Assert.Equal((0, ""), await RunAsync("status", "--command-config", config.Name));
-        Assert.Equal((1, "chronik: log in with a user and a password\n"), await RunAsync("status"));
+        const string Cure = "`chronik profile create` stores them. Beside --http, name that profile with --profile";
+        Assert.Equal((1, $"chronik: log in with a user and a password: {Cure}\n"), await RunAsync("status"));
 
         async Task<HttpStatusCode> AskAsync(HttpMethod method, string path, string? login)
         {

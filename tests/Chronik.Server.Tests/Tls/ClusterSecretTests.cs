@@ -59,6 +59,9 @@ public sealed class ClusterSecretTests
             await again.Ready.WaitAsync(Eventually.Timeout);
             ChronikHost stranger = await cluster.BeginAsync(3, Nodes, new LockedWriter(own), $"{Guid.NewGuid()}", Settings(3, file));
             await Eventually.TrueAsync(() => Has(seed, reason) && (!tellsStranger || Has(own, reason)));
+
+            // The line that the stranger repeats while it waits has the cause, too.
+            if (tellsStranger) await Eventually.TrueAsync(() => Has(own, $"no other node found yet; 127.0.0.1:{_ports[0]} "));
             Assert.True(Has(seed, "with TLS, admits nodes with the cluster's secret"));
             Assert.Empty(stranger.Node!.Metadata.Topics);
             await cluster.StopAsync(3);

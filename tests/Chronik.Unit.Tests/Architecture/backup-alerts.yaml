@@ -10,7 +10,9 @@ tests:
       - {series: 'chronik_remote_lost_objects{job="chronik", instance="a"}', values: 0x1 1x9 0x3}
       - {series: 'chronik_erasure_overdue{job="chronik", instance="a"}', values: 0x1 1x9 0x3}
     promql_expr_test:
-      - {eval_time: 5m, expr: &firing 'count by (alertname, instance) (ALERTS{alertstate="firing"})', exp_samples: []}
+      - eval_time: 5m
+        expr: &firing 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        exp_samples: []
       - eval_time: 9m
         expr: *firing
         exp_samples:

@@ -14,7 +14,9 @@ tests:
       - {series: 'chronik_under_replicated_partitions{job="chronik", instance="a"}', values: 0x4 6x9 0x5}
       - {series: 'chronik_under_min_isr_partitions{job="chronik", instance="a"}', values: 0x4 1x9 0x5}
     promql_expr_test:
-      - {eval_time: 4m, expr: &firing 'count by (alertname, instance) (ALERTS{alertstate="firing"})', exp_samples: []}
+      - eval_time: 4m
+        expr: &firing 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        exp_samples: []
       - eval_time: 12m
         expr: *firing
         exp_samples:

@@ -10,7 +10,9 @@ tests:
       - {series: 'chronik_group_lag_records{job="chronik", instance="a", group="restored", topic="t"}', values: 1000000000x35}
       - {series: 'chronik_group_lag_seconds{job="chronik", instance="a", group="restored", topic="t"}', values: 86400x35}
     promql_expr_test:
-      - {eval_time: 10m, expr: &firing 'count by (alertname, group) (ALERTS{alertstate="firing"})', exp_samples: []}
+      - eval_time: 10m
+        expr: &firing 'count by (alertname, group) (ALERTS{alertstate="firing"})'
+        exp_samples: []
       - {eval_time: 16m, expr: *firing, exp_samples: [{labels: '{alertname="ChronikGroupStuck", group="hangs"}', value: 1}]}
       - {eval_time: 30m, expr: *firing, exp_samples: []}
 

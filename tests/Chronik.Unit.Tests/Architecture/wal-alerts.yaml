@@ -6,7 +6,9 @@ tests:
       - {series: 'chronik_wal_throttle_time_seconds_total{job="chronik", instance="behind"}', values: 0+12x20 240x10}
       - {series: 'chronik_wal_throttle_time_seconds_total{job="chronik", instance="burst"}', values: 0x5 30x25}
     promql_expr_test:
-      - {eval_time: 8m, expr: &firing 'count by (alertname, instance) (ALERTS{alertstate="firing"})', exp_samples: []}
+      - eval_time: 8m
+        expr: &firing 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        exp_samples: []
       - {eval_time: 17m, expr: *firing, exp_samples: [{labels: '{alertname="ChronikWalSlowsWrites", instance="behind"}', value: 1}]}
       - {eval_time: 30m, expr: *firing, exp_samples: []}
 

@@ -1,5 +1,6 @@
 using System.Net;
 using Akka.Actor;
+using Chronik.Broker.Transport;
 
 namespace Chronik.Broker.Bootstrap;
 
@@ -10,6 +11,7 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
 
     private readonly HashSet<Address> _resolving = [];
     private readonly Dictionary<Address, string> _unresolved = []; // Seed nodes whose names could not be resolved, with the error.
+    private readonly Dictionary<string, string> _rejected = []; // The last refusal between this node and another, by its HOST:PORT.
     private readonly LogLimiter _lines = LogLimiter.ForProgress(setup.Node.Time, Interval);
 
     /// <param name="self">This node's introduction.</param>
@@ -30,8 +32,11 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
         string silent = string.Concat(SilentAddresses().Select(DescribeSilence));
         string differing = string.Concat(others.Where(facts => facts.Expect != setup.Expect)
             .Select(facts => $"; node {facts.Id} was told to wait for {facts.Expect}"));
-        setup.Progress($"{DescribeWait(self, others, knowsEarlierMembers)}; {seen}{silent}{differing}{WayOut([self, .. others])}");
+        string wayOut = _rejected.Count == 0 ? WayOut([self, .. others]) : "";
+        setup.Progress($"{DescribeWait(self, others, knowsEarlierMembers)}; {seen}{silent}{differing}{wayOut}");
     }
+
+    public void OnRejected(NodeRejected rejected) => _rejected[rejected.Node] = rejected.Reason;
 
     /// <summary>No other node can stand in for the first seed node, so this wait may never end by itself.</summary>
     private static string WayOut(List<NodeInfo> present) => Founding.LacksFirstSeed(present) && !present.Exists(facts => facts.IsFormed)
@@ -49,8 +54,10 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
 
     private string DescribeSilence(Address address)
     {
+        string node = $"{address.Host}:{address.Port}";
+        if (_rejected.TryGetValue(node, out string? reason)) return $"; {node} {reason}";
         string cause = _unresolved.TryGetValue(address, out string? error) ? $" ({error})" : "";
-        return $"; nothing is heard of {address.Host}:{address.Port}{cause}";
+        return $"; nothing is heard of {node}{cause}";
     }
 
     private string DescribeWait(NodeInfo self, List<NodeInfo> others, bool knowsEarlierMembers)

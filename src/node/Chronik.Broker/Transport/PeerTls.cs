@@ -89,7 +89,9 @@ internal sealed class PeerTls : Setup
         }
         catch (Exception e) when (e is AuthenticationException or IOException)
         {
-            throw new PeerRejectedException($"is refused: {refusal ?? e.GetBaseException().Message}");
+            throw new PeerRejectedException(refusal is null
+                ? $"does not complete its TLS handshake; its own log may say why: {e.GetBaseException().Message}"
+                : $"is refused: {refusal}");
         }
     }
 

@@ -112,7 +112,12 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         catch (Exception e)
         {
             socket?.Dispose();
-            if (e is PeerRejectedException rejected) _rejectedPeers.Report(endpoint, rejected.Message);
+            if (e is PeerRejectedException rejected)
+            {
+                _rejectedPeers.Report(endpoint, rejected.Message);
+                System.EventStream.Publish(new NodeRejected(endpoint, rejected.Message));
+            }
+
             throw new InvalidAssociationException(e is OperationCanceledException
                 ? $"{endpoint} does not answer within {_connectionTimeout.TotalSeconds} s"
                 : $"{endpoint}: {e.Message}");
@@ -341,3 +346,7 @@ internal sealed record NodeDisconnected(Address Node);
 /// <see cref="PeerHub.OnProcessEnded"/>.
 /// </summary>
 internal sealed record NodeEnded(Address Node);
+
+/// <summary>On the event stream: a node runs, but one of the two refuses the other. Bootstrap names the reason while it waits.</summary>
+/// <param name="Node">As HOST:PORT.</param>
+internal sealed record NodeRejected(string Node, string Reason);

@@ -158,6 +158,8 @@ internal sealed class ClusterClient : IDisposable
             HttpStatusCode.ServiceUnavailable => new NodeUnavailableException(message ?? other),
             HttpStatusCode.NotFound when IsAboutUnknownPath(message) => new CommandException(
                 $"{Address} does not know {path.Split('?')[0]}: it probably runs an older version. Upgrade it first."),
+            HttpStatusCode.Unauthorized => new CommandException(
+                $"{message ?? other}: `chronik profile create` stores them. Beside --http, name that profile with --profile"),
             _ => new CommandException(message ?? other),
         };
     }
