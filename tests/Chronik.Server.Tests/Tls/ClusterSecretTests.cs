@@ -44,24 +44,27 @@ public sealed class ClusterSecretTests
             }
         }
 
-        await RefusedAsync(file: null, "the connecting node does not use TLS: it needs the cluster's chronik.cluster.secret-file");
-        await RefusedAsync(old, "is refused: it does not have the secret in chronik.cluster.secret-file");
+        const string NoSecret = "the connecting node does not use TLS: it needs the cluster's chronik.cluster.secret-file";
+        const string OtherSecret = "is refused: it does not have the secret in chronik.cluster.secret-file";
+        await RefusedAsync(file: null, NoSecret, NoSecret);
+        await RefusedAsync(old, ofSeed: "", OtherSecret); // The stranger ends the handshake first.
 
         // This stranger accepts the cluster's key, so only the cluster's own check keeps it out.
-        await RefusedAsync(added, "is refused: it does not have the secret", tellsStranger: false);
+        await RefusedAsync(added, OtherSecret, ofStranger: null);
         Assert.Equal(Nodes, cluster[1].Node!.Metadata.Brokers.Count);
 
-        async Task RefusedAsync(SecretFile? file, string reason, bool tellsStranger = true)
+        async Task RefusedAsync(SecretFile? file, string ofSeed, string? ofStranger)
         {
             StringWriter seed = new(), own = new();
             await cluster.StopAsync(1); // A node logs each reason once an hour.
             ChronikHost again = await cluster.BeginAsync(1, Nodes, new LockedWriter(seed), more: Settings(1, last));
             await again.Ready.WaitAsync(Eventually.Timeout);
             ChronikHost stranger = await cluster.BeginAsync(3, Nodes, new LockedWriter(own), $"{Guid.NewGuid()}", Settings(3, file));
-            await Eventually.TrueAsync(() => Has(seed, reason) && (!tellsStranger || Has(own, reason)));
+            await Eventually.TrueAsync(() => Has(seed, "The node at") && Has(seed, ofSeed));
 
             // The line that the stranger repeats while it waits has the cause, too.
-            if (tellsStranger) await Eventually.TrueAsync(() => Has(own, $"no other node found yet; 127.0.0.1:{_ports[0]} "));
+            if (ofStranger is not null)
+                await Eventually.TrueAsync(() => Has(own, ofStranger) && Has(own, $"no other node found yet; 127.0.0.1:{_ports[0]} "));
             Assert.True(Has(seed, "with TLS, admits nodes with the cluster's secret"));
             Assert.Empty(stranger.Node!.Metadata.Topics);
             await cluster.StopAsync(3);
