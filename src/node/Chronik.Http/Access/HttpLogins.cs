@@ -57,7 +57,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         HttpAudience audience = route.Audience;
         bool checksAcls = _mode == AccessMode.On;
 
-        // Without logins and ACLs, a route for operators refuses nobody. The caller is then identified only for the audit log, which
+        // Without logins and ACLs, a route for operators serves every caller. It identifies the caller only for the audit log, which
         // records commands and, in the mode Log, the requests that would be refused.
         CallerOrigin origin = OriginOf(context);
         bool asksOperator = checksAcls || policy.AsksOperator(origin);
