@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json;
-using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Server.Tests.Api;
 using Chronik.Server.Tests.Logins;
@@ -82,16 +81,15 @@ public sealed class RoutePermissionTests(Browser browser)
         foreach (string path in (string[])["partitions?order=size", "partitions", "groups"])
             Assert.DoesNotMatch("secret|\"total\":0", (await alice.GetAsync(path)).GetRawText());
 
-        // Without rules, every user may do everything. But Kafka clients still log in.
+        // Without rules, every user may do everything. But all callers still log in.
         await broker.RestartAsync(("chronik.admin-password-file", password.Name));
         using ApiClient stranger = new(broker.Host), user = new(broker.Host, "alice:hers"), guesser = new(broker.Host, "alice:guess");
-        foreach (ApiRoute route in ApiV1.Routes.Where(route => route.Audience == HttpAudience.KafkaClients))
+        foreach (ApiRoute route in ApiV1.Routes)
             await stranger.RefusedAsync(HttpStatusCode.Unauthorized, route.Method, PathOf(route), BodyOf(route));
         await guesser.RefusedAsync(HttpStatusCode.Unauthorized, "GET", "topics/secret/records");
         Assert.Single((await user.SearchAsync("secret")).Records);
-        Assert.Equal("up", (await stranger.GetAsync("nodes")).Text("0.state"));
+        Assert.Equal("up", (await user.GetAsync("nodes")).Text("0.state"));
         await user.FirstAnswersAsync(LargestTopics);
-        Assert.False((await stranger.FirstAnswersAsync("session", "cluster")).TryGetProperty(LargestTopics, out _));
     }
 
     private async Task ShowsOnlyWhatIsAllowedAsync(ChronikHost host)
