@@ -10,6 +10,7 @@ internal static class QueueKeys
     public const string Ordering = "share.ordering";
     public const string ByKey = "key";
     public const string Backoff = "share.retry.backoff.ms";
+    public const string ValueTypes = "share.value.types";
     public const string LetterTopic = "errors.deadletterqueue.topic.name";
     public const string LetterCopies = "errors.deadletterqueue.copy.record.enable";
     public const string TakesLetters = "errors.deadletterqueue.group.enable";

@@ -27,6 +27,12 @@ public sealed class LetterAccessTests(SecuredFixture broker)
         await broker.FailsAsync("group config fir.g errors.deadletterqueue.copy.record.enable=TRUE", 1, "Write on the topic", login: fir);
         Assert.Contains("dlq.foreign", (await broker.RunAsync("acl check fir --operation AlterConfigs --group fir.g")).Errors);
         await broker.OutputAsync("group config fir.g share.retry.backoff.ms=5", login: fir);
+
+        // The editor of a list would become the author of the other items, too.
+        IncrementalAlterConfigsRequest append = new() { Resources = [new() { ResourceType = 32, ResourceName = "fir.g" }] };
+        append.Resources[0].Configs.Add(new() { Name = Topic, ConfigOperation = 2, Value = "dlq.fir" });
+        await broker.UseAsync(fir, async kafka => Assert.Equal(29, (await kafka.AskAnyAsync(append, 1)).Responses[0].ErrorCode));
+        await broker.FailsAsync($"group config fir.g {Topic}=dlq.fir,dlq.foreign", 1, "Write on the topic dlq.foreign", login: fir);
         await broker.OutputAsync($"group config fir.g {Topic}=dlq.fir", login: fir);
     }
 
@@ -54,6 +60,8 @@ public sealed class LetterAccessTests(SecuredFixture broker)
         else await broker.OutputAsync($"group config {team}.g {Topic}=dlq.{team} {Copies}=true", login: author);
         IncrementalAlterConfigsRequest unsign = new() { Resources = [new() { ResourceType = 32, ResourceName = $"{team}.g" }] };
         unsign.Resources[0].Configs.Add(new() { Name = "chronik.letters.author", ConfigOperation = 1 });
+        await broker.UseAsync(author, kafka => kafka.AskAnyAsync(unsign, 1));
+        unsign.Resources[0].Configs[0] = new() { Name = Topic, ConfigOperation = 2, Value = "" };
         await broker.UseAsync(author, kafka => kafka.AskAnyAsync(unsign, 1));
         await broker.OutputAsync($"group config {team}.g share.auto.offset.reset=earliest");
 

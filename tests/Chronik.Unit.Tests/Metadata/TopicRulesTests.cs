@@ -127,6 +127,26 @@ public sealed class TopicRulesTests
     }
 
     [Theory]
+    [InlineData("orders", "dlq.orders")]
+    [InlineData("eu.orders", "dlq.eu.orders")]
+    [InlineData("mails", "dlq.all")]
+    public void A_letter_goes_to_the_topic_that_is_named_after_its_source_or_else_to_the_first(string source, string target)
+    {
+        Granted(_world.Do(new ChangeLevel(FeatureLevel.Newest)).Results.Single());
+        foreach (string name in (string[])["dlq.all", "dlq.eu.orders", "dlq.orders"])
+            Granted(_world.Change(ConfigResource.OfGroup("g"), (DeadLetterConfigs.Topic, ConfigOperation.Append, name)));
+        Assert.Equal(target, DeadLetterConfigs.Parse(_world.Image, "g", source)!.Topic);
+        Assert.Equal([ConfigResource.OfGroup("g")], DeliveryTargets.SourcesByTarget(_world.Image)[target]);
+        Refused(_world.Replace(ConfigResource.OfGroup("g"), (DeadLetterConfigs.Topic, "dlq.a,target")), KafkaError.InvalidConfig, "dlq.");
+    }
+
+    [Theory]
+    [InlineData(DeadLetterConfigs.Topic, "dlq.a,dlq.b")]
+    [InlineData(QueueKeys.ValueTypes, "orders:placed")]
+    public void A_group_gets_no_setting_that_the_last_release_would_misread(string name, string value) =>
+        Refused(_world.Replace(ConfigResource.OfGroup("g"), (name, value)), KafkaError.InvalidConfig, "chronik cluster level 9");
+
+    [Theory]
     [InlineData("due", Validates, "", "Choose another name, or delete later")]
     [InlineData("dlq.t", $"{DeadLetterConfigs.Consent}=true {Validates}", "", "dead letters of the group g")]
     [InlineData("_schemas", "cleanup.policy=delete", "cleanup.policy=compact", "The schema registry needs")]

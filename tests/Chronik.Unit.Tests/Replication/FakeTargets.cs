@@ -20,7 +20,7 @@ internal sealed class FakeTargets : IDeliveryTargets
 
     public int PartitionsOf(string topic) => 1;
 
-    public DeadLetterConfig? LettersOf(string groupId) => Letters;
+    public DeadLetterConfig? LettersOf(string groupId, string source) => Letters;
 
     public bool MayCopy(DeadLetterConfig letters, string source) => true;
 

@@ -38,7 +38,7 @@ internal static class CopyFollowers
         bool MayHaveLettersOfSource(TopicImage topic)
         {
             if (!DeadLetterConfigs.Consents(topic)) return false;
-            string queue = topic.Name[(topic.Name.IndexOf('.', StringComparison.Ordinal) + 1)..];
+            string queue = DeadLetterConfigs.QueueOf(topic.Name);
             return queue == topic.Name || sources.Contains(queue) || !image.Topics.ContainsKey(queue);
         }
     }

@@ -20,7 +20,10 @@ internal static class DeadLetterConfigs
 
     public static readonly ConfigKey[] GroupKeys =
     [
-        Key(Topic, ConfigType.String, "", "The topic that gets a letter for each record that is rejected, or delivered too often."),
+        Key(
+            Topic, ConfigType.List, "",
+            "The topic that gets a letter for each record that is rejected, or delivered too often. Of several, dlq.orders gets those "
+            + "of orders, and the first gets all that have no topic of their own."),
         Key(Copies, ConfigType.Boolean, "false", "Whether a dead letter has the key, the value and the headers of its record."),
     ];
 
@@ -34,19 +37,28 @@ internal static class DeadLetterConfigs
     /// <summary>True if share groups may use a topic for their dead letters.</summary>
     public static bool Consents(TopicImage topic) => bool.TryParse(topic.Configs.GetValueOrDefault(Consent), out bool consents) && consents;
 
-    /// <summary>Null for a group without dead letters.</summary>
-    public static DeadLetterConfig? Parse(MetadataImage image, string group)
+    /// <summary>The topic after which a topic for letters is named: orders for dlq.orders.</summary>
+    public static string QueueOf(string letterTopic) => letterTopic[(letterTopic.IndexOf('.', StringComparison.Ordinal) + 1)..];
+
+    /// <summary>Empty for a group without dead letters.</summary>
+    public static string[] TopicsOf(MetadataImage image, string group) =>
+        ConfigValues.List(image.ConfigsOf(ConfigResource.OfGroup(group)).GetValueOrDefault(Topic) ?? "");
+
+    /// <summary>The configs for a group's letters about one topic; null for a group without dead letters.</summary>
+    public static DeadLetterConfig? Parse(MetadataImage image, string group, string source)
     {
+        if (TopicsOf(image, group) is not [string first, ..] topics) return null;
         IReadOnlyDictionary<string, string> own = image.ConfigsOf(ConfigResource.OfGroup(group));
-        return own.GetValueOrDefault(Topic) is { Length: > 0 } topic
-            ? new(topic, own.GetValueOrDefault(Copies) == "true") { Author = own.GetValueOrDefault(Author) }
-            : null;
+        string topic = Array.Find(topics, name => QueueOf(name) == source) ?? first;
+        return new(topic, own.GetValueOrDefault(Copies) == "true") { Author = own.GetValueOrDefault(Author) };
     }
 
     public static string? RefuseTarget(Draft draft, string name, string value)
     {
-        if (name != Topic || value.Length == 0) return null;
-        string? problem = DeliveryTargets.RefuseName(DeliveryTargets.Of(draft).ForDeadLetters(value));
+        if (name != Topic) return null;
+        if (value.Contains(',') && draft.Image.Level < FeatureLevel.Newest) return GroupConfigs.NeedsNewestLevel($"A list in {Topic}");
+        string? problem = ConfigValues.List(value).Select(DeliveryTargets.Of(draft).ForDeadLetters).Select(DeliveryTargets.RefuseName)
+            .FirstOrDefault(one => one is not null);
         return problem is null ? null : $"Invalid value for configuration {Topic}: {problem}.";
     }
 

@@ -20,7 +20,7 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
         foreach (TopicImage topic in image.Topics.Values)
             if (ScheduleConfigs.TargetOf(topic.Configs) is { } target) routes.Add((target, ConfigResource.OfTopic(topic.Name)));
         foreach (string groupId in image.GroupConfigs.Keys)
-            if (DeadLetterConfigs.Parse(image, groupId) is { } letters) routes.Add((letters.Topic, ConfigResource.OfGroup(groupId)));
+            foreach (string target in DeadLetterConfigs.TopicsOf(image, groupId)) routes.Add((target, ConfigResource.OfGroup(groupId)));
         return routes.ToLookup(route => route.Target, route => route.Source);
     }
 
@@ -44,7 +44,7 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
     {
         if (change.Value(DeadLetterConfigs.Consent) != "true" || NewFlaw(change, FlawForLetters) is not { } flaw) return null;
         MetadataImage image = change.Draft.Image;
-        string? group = image.GroupConfigs.Keys.Where(id => DeadLetterConfigs.Parse(image, id)?.Topic == change.Name)
+        string? group = image.GroupConfigs.Keys.Where(id => DeadLetterConfigs.TopicsOf(image, id).Contains(change.Name))
             .Min(StringComparer.Ordinal);
         return group is null
             ? null

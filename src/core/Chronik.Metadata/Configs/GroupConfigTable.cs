@@ -1,3 +1,4 @@
+using Chronik.Model;
 using static Chronik.Metadata.ConfigValues;
 
 namespace Chronik.Metadata;
@@ -43,6 +44,9 @@ internal static class GroupConfigTable
         Other(
             GroupConfigs.ShareOrdering, ConfigType.String, "none", OneOf("none", GroupConfigs.ByKey),
             "With key, a record is delivered only when all earlier records of its key in the partition are finished."),
+        Other(
+            QueueKeys.ValueTypes, ConfigType.List, "", GroupConfigs.CheckValueTypes,
+            "As TOPIC:TYPE, the derived type that the group's .NET workers handle. They finish the jobs of its siblings unseen."),
         .. DeadLetterConfigs.GroupKeys.Select(key => new Entry(key, null, null)),
         Number(
             GroupConfigs.StreamsStandbys, 0, lowest: 0, "How many further processes keep a copy of each task's state.",

@@ -117,6 +117,7 @@ internal static class GroupConfigs
             return $"Unknown group config name: {name}{Nearest.Question(name, Keys.Select(known => known.Name))}";
         if (ConfigValues.WhyNotValid(key, value) is { } refusal) return refusal;
         if (name == DeadLetterConfigs.Author) return null; // The table does not list it.
+        if (name == QueueKeys.ValueTypes && image.Level < FeatureLevel.Newest) return NeedsNewestLevel(name);
         (string? minKey, string? maxKey) = GroupConfigTable.LimitsOf(name);
         if (minKey is not null && ConfigValues.Int(value) < Limit(minKey)) return Outside("least", minKey);
         if (maxKey is not null && ConfigValues.Int(value) > Limit(maxKey)) return Outside("most", maxKey);
@@ -126,6 +127,12 @@ internal static class GroupConfigs
         string Outside(string side, string brokerKey) =>
             $"Invalid value '{value}' for configuration {name}: must be at {side} {Limit(brokerKey)}, the broker's {brokerKey}";
     }
+
+    internal static string NeedsNewestLevel(string what) =>
+        $"{what} needs level {FeatureLevel.Newest}. When all nodes are upgraded, run: chronik cluster level {FeatureLevel.Newest}";
+
+    internal static string? CheckValueTypes(string value) =>
+        ConfigValues.List(value).All(item => item.Split(':') is [[_, ..], [_, ..]]) ? null : "each item must be TOPIC:TYPE";
 
     internal static string? CheckReset(string value) => value is Latest or Earliest || AgeOf(value) is not null
         ? null

@@ -13,7 +13,8 @@ internal interface IDeliveryTargets
     int PartitionsOf(string topic);
 
     /// <summary>Null for a share group without dead letters.</summary>
-    DeadLetterConfig? LettersOf(string groupId);
+    /// <param name="source">The topic of the failed records.</param>
+    DeadLetterConfig? LettersOf(string groupId, string source);
 
     /// <summary>False if the user who has enabled copy.record.enable may not read the source topic.</summary>
     bool MayCopy(DeadLetterConfig letters, string source);
@@ -36,7 +37,7 @@ internal sealed class NoDeliveryTargets : IDeliveryTargets
 
     public int PartitionsOf(string topic) => 0;
 
-    public DeadLetterConfig? LettersOf(string groupId) => null;
+    public DeadLetterConfig? LettersOf(string groupId, string source) => null;
 
     public bool MayCopy(DeadLetterConfig letters, string source) => false;
 

@@ -24,7 +24,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
 
     /// <summary>Null if the group writes no letters for this topic. A letter never gets a letter in its own topic.</summary>
     public static DeadLetterConfig? ConfigOf(GroupContext group, string groupId) =>
-        group.Node.Targets.LettersOf(groupId) is { } config && config.Topic != group.Name.Topic ? config : null;
+        group.Node.Targets.LettersOf(groupId, group.Name.Topic) is { } config && config.Topic != group.Name.Topic ? config : null;
 
     /// <summary>True if dead records must be kept. Outdated metadata may lack the group's setting.</summary>
     public static bool MayBeWanted(GroupContext group, string groupId) =>

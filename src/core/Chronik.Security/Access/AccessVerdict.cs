@@ -28,8 +28,8 @@ internal sealed record AccessVerdict(IReadOnlyList<PermissionVerdict> Permission
         new([.. needs.Select(need => new PermissionVerdict(need, new AclDecision(IsAllowed: true, AclReason.Unprotected)))]);
 
     /// <summary>Decides as a broker does that enforces its ACLs.</summary>
-    /// <param name="targets">The topic to which each schedule or group sends its records.</param>
-    public static AccessVerdict Decide(AclCheck check, AclNeed[] asked, IReadOnlyDictionary<ConfigResource, string> targets)
+    /// <param name="targets">The topics to which each schedule or group sends its records.</param>
+    public static AccessVerdict Decide(AclCheck check, AclNeed[] asked, IReadOnlyList<KeyValuePair<ConfigResource, string>> targets)
     {
         DeliveryCheck deliveries = new(check, targets);
         AclNeed[] needs = deliveries.WithTargetWrites(asked);

@@ -7,8 +7,8 @@ namespace Chronik.Security;
 /// A source is a schedule (a topic of records that wait for their time) or a group with dead letters. Its target is the topic that receives
 /// these records. A need is one operation on one resource, and a note is a hint for the person who runs the check.
 /// </remarks>
-/// <param name="targets">The topic to which each schedule or group sends its records.</param>
-internal sealed class DeliveryCheck(AclCheck check, IReadOnlyDictionary<ConfigResource, string> targets)
+/// <param name="targets">The topics to which each schedule or group sends its records.</param>
+internal sealed class DeliveryCheck(AclCheck check, IReadOnlyList<KeyValuePair<ConfigResource, string>> targets)
 {
     /// <summary>The topics and groups whose targets matter.</summary>
     public static ConfigResource[] SourcesOf(IEnumerable<AclNeed> needs) => [.. needs.Where(CanCauseDeliveries).Select(SourceOf)];
@@ -18,7 +18,7 @@ internal sealed class DeliveryCheck(AclCheck check, IReadOnlyDictionary<ConfigRe
 
     /// <summary>The needs, and Write on the targets of their schedules.</summary>
     public AclNeed[] WithTargetWrites(AclNeed[] needs) =>
-        [.. needs.Union(needs.Where(need => need.Type == AclResourceType.Topic).Select(WriteOnTarget).OfType<AclNeed>())];
+        [.. needs.Union(needs.Where(need => need.Type == AclResourceType.Topic).SelectMany(WritesOnTargets))];
 
     /// <summary>
     /// Explains which needs also require Write on a target. <see cref="WithTargetWrites"/> does not add that permission for a group,
@@ -49,7 +49,7 @@ internal sealed class DeliveryCheck(AclCheck check, IReadOnlyDictionary<ConfigRe
 
     private string? NoteOn(AclNeed need)
     {
-        if (WriteOnTarget(need) is not { } write)
+        if (WritesOnTargets(need).OrderBy(one => check.Decide(one).IsAllowed).ToArray() is not [var write, ..])
         {
             bool configuresGroup = need.Type == AclResourceType.Group && CanCauseDeliveries(need);
             return configuresGroup ? $"setting {DeadLetterConfigs.Topic} also needs Write on that topic" : null;
@@ -60,7 +60,7 @@ internal sealed class DeliveryCheck(AclCheck check, IReadOnlyDictionary<ConfigRe
         return $"sending letters or copies to {write.Name} by errors.deadletterqueue.* is refused: that also needs Write on the topic";
     }
 
-    private AclNeed? WriteOnTarget(AclNeed need) => CanCauseDeliveries(need) && targets.TryGetValue(SourceOf(need), out string? target)
-        ? new AclNeed(AclOperation.Write, AclResourceType.Topic, target)
-        : null;
+    private IEnumerable<AclNeed> WritesOnTargets(AclNeed need) => targets
+        .Where(link => CanCauseDeliveries(need) && link.Key == SourceOf(need))
+        .Select(link => new AclNeed(AclOperation.Write, AclResourceType.Topic, link.Value));
 }

@@ -26,15 +26,17 @@ internal static class ConfigAccess
         if (AclResource.OfConfigs((sbyte)change.Resource.Kind, change.Resource.Name) is not { } resource) return null;
         if (!access.Allows(AclOperation.AlterConfigs, resource)) return new ItemResult(resource.Error, null);
 
-        // The topic to which the broker will write, and the config that names it.
-        (string key, string? target) = resource.Type switch
+        // The topics to which the broker will write, and the config that names them.
+        (string key, string[] targets) = resource.Type switch
         {
-            AclResourceType.Topic => (ScheduleConfigs.Target, ScheduleAccess.TargetOf(TopicOf(access.Metadata, resource))?.Name),
-            AclResourceType.Group => (DeadLetterConfigs.Topic, LetterTopicOf(access.Metadata, change)),
-            _ => ("", null),
+            AclResourceType.Topic when ScheduleAccess.TargetOf(TopicOf(access.Metadata, resource)) is { Name: [_, ..] name } =>
+                (ScheduleConfigs.Target, [name]),
+            AclResourceType.Group => (DeadLetterConfigs.Topic, LetterTopicsOf(access.Metadata, change)),
+            _ => ("", []),
         };
-        if (string.IsNullOrEmpty(target)) return null;
-        if (!access.Allows(AclOperation.Write, AclResource.Topic(target))) return LacksWrite(key, target);
+        if (targets.Length == 0) return null;
+        foreach (string target in targets)
+            if (!access.Allows(AclOperation.Write, AclResource.Topic(target))) return LacksWrite(key, target);
 
         bool copiesRecords = resource.Type == AclResourceType.Group && CopiesRecordsAfter(access.Metadata, change);
         if (!copiesRecords || access.Allows(AclOperation.Read, resource)) return null;
@@ -51,16 +53,16 @@ internal static class ConfigAccess
         return bool.TryParse(value, out bool isOn) && isOn;
     }
 
-    /// <summary>The dead letter topic that this change sets, or starts to copy records to. Null if it does neither.</summary>
-    private static string? LetterTopicOf(MetadataImage image, ConfigReplacement change)
+    /// <summary>The dead letter topics that this change sets, or starts to copy records to. Empty if it does neither.</summary>
+    private static string[] LetterTopicsOf(MetadataImage image, ConfigReplacement change)
     {
         bool copies = false;
         foreach ((string key, string? value) in change.Configs)
         {
-            if (key == DeadLetterConfigs.Topic) return value?.Trim(); // The controller refuses a repeated key.
+            if (key == DeadLetterConfigs.Topic) return ConfigValues.List(value ?? ""); // The controller refuses a repeated key.
             copies |= key == DeadLetterConfigs.Copies && bool.TryParse(value, out bool isOn) && isOn;
         }
 
-        return copies ? DeadLetterConfigs.Parse(image, change.Resource.Name)?.Topic : null;
+        return copies ? DeadLetterConfigs.TopicsOf(image, change.Resource.Name) : [];
     }
 }

@@ -14,10 +14,10 @@ internal sealed class LetterSigning(AccessControl control, Client client)
     {
         if (alteration.Resource.Kind != ConfigResourceKind.Group) return alteration;
         List<ConfigChange> changes = [.. alteration.Changes.Where(change => change.Key != DeadLetterConfigs.Author)];
-        string?[] values = [.. changes.Where(change => NeedsAuthor(change.Key)).Select(NewValueOf)];
-        if (values.Length > 0)
+        ConfigChange[] signed = [.. changes.Where(change => NeedsAuthor(change.Key))];
+        if (signed.Length > 0)
         {
-            string? author = AuthorOf(values);
+            string? author = AuthorOf(removesConfig: signed.Any(Removes));
             changes.Add(new(DeadLetterConfigs.Author, author is null ? ConfigOperation.Delete : ConfigOperation.Set, author));
         }
 
@@ -29,22 +29,24 @@ internal sealed class LetterSigning(AccessControl control, Client client)
         if (replacement.Resource.Kind != ConfigResourceKind.Group) return replacement;
         List<KeyValuePair<string, string?>> configs = [.. replacement.Configs.Where(config => config.Key != DeadLetterConfigs.Author)];
         string?[] values = [.. configs.Where(config => NeedsAuthor(config.Key)).Select(config => config.Value)];
-        if (values.Length > 0 && AuthorOf(values) is { } author) configs.Add(new(DeadLetterConfigs.Author, author));
+        if (values.Length > 0 && AuthorOf(values.Any(string.IsNullOrEmpty)) is { } author)
+            configs.Add(new(DeadLetterConfigs.Author, author));
         return replacement with { Configs = configs };
     }
 
-    private static string? NewValueOf(ConfigChange change) => change.Operation == ConfigOperation.Delete ? null : change.Value;
+    // Appending or subtracting nothing leaves a list as it is.
+    private static bool Removes(ConfigChange change) =>
+        change is { Operation: ConfigOperation.Delete } or { Operation: ConfigOperation.Set, Value: null or "" };
 
     private static bool NeedsAuthor(string key) => key is DeadLetterConfigs.Topic or DeadLetterConfigs.Copies;
 
     /// <summary>The author to record for the new values; null if none is needed.</summary>
-    private string? AuthorOf(string?[] values)
+    private string? AuthorOf(bool removesConfig)
     {
         if (!control.IsSubjectToAcls(client)) return null;
 
         // Records are copied only if both configs are set, so no author is needed once either is removed. A leftover author would make the
         // group appear in the list of groups that have configs.
-        bool removesConfig = values.Any(string.IsNullOrEmpty);
         return removesConfig ? null : LetterAuthor.Of(client);
     }
 }

@@ -13,7 +13,7 @@ internal sealed class IncrementalAlterConfigsHandler(GatewayServices services)
 {
     protected override void Authorize(IncrementalAlterConfigsRequest body, RequestAccess<IncrementalAlterConfigsResponse> access) =>
         access.FilterChanges(
-            body.Resources, NewValuesOf,
+            body.Resources, resource => NewValuesOf(Read(resource), access.Metadata),
             (answer, resource, refusal) => answer.Responses.Add(Describe(resource, refusal.Error, refusal.Message)));
 
     protected override async ValueTask<IncrementalAlterConfigsResponse> HandleAsync(IncrementalAlterConfigsRequest body, Request request)
@@ -30,10 +30,18 @@ internal sealed class IncrementalAlterConfigsHandler(GatewayServices services)
     protected override IncrementalAlterConfigsResponse Failure(IncrementalAlterConfigsRequest body, Request request, KafkaError error) =>
         new() { Responses = [.. body.Resources.Select(resource => Describe(resource, error, null))] };
 
-    private static ConfigReplacement NewValuesOf(IncrementalAlterConfigsRequest.AlterConfigsResource resource) => new(
-        new ConfigResource((ConfigResourceKind)resource.ResourceType, resource.ResourceName),
-        resource.Configs.ConvertAll(config =>
-            KeyValuePair.Create(config.Name, (ConfigOperation)config.ConfigOperation == ConfigOperation.Delete ? null : config.Value)));
+    /// <summary>Who edits a list becomes the author of all its items, and so needs the permissions for those that it has already.</summary>
+    private static ConfigReplacement NewValuesOf(ConfigAlteration alteration, MetadataImage image) => new(
+        alteration.Resource,
+        [
+            .. alteration.Changes.Select(change => KeyValuePair.Create(change.Key, change.Operation switch
+            {
+                ConfigOperation.Delete => null,
+                ConfigOperation.Append or ConfigOperation.Subtract when alteration.Resource.Kind == ConfigResourceKind.Group =>
+                    $"{image.ConfigsOf(alteration.Resource).GetValueOrDefault(change.Key)},{change.Value}",
+                _ => change.Value,
+            })),
+        ]);
 
     private static ConfigAlteration Read(IncrementalAlterConfigsRequest.AlterConfigsResource resource) =>
         new(

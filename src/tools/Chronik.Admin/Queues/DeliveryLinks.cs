@@ -10,9 +10,9 @@ namespace Chronik.Admin;
 /// A link leads from a source to a target topic. The source is a schedule (a topic with schedule.target), or a share group that has a topic
 /// for its dead letters.
 /// </remarks>
-/// <param name="Targets">The target topic of each source.</param>
+/// <param name="Targets">The sources with their target topics. A group may have several.</param>
 /// <param name="Warning">Null unless the caller may not see some of the settings.</param>
-internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string> Targets, string? Warning)
+internal sealed record DeliveryLinks(IReadOnlyList<KeyValuePair<ConfigResource, string>> Targets, string? Warning)
 {
     private const short ListVersion = 1;
     private const int ResourcesAtOnce = 500;
@@ -24,7 +24,7 @@ internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string>
     /// <exception cref="ClientException">No broker answers.</exception>
     public static async Task<DeliveryLinks> ReadAsync(KafkaCluster cluster, ConfigResource[] sources, string[] created)
     {
-        Dictionary<ConfigResource, string> targets = [];
+        List<KeyValuePair<ConfigResource, string>> targets = [];
         if (!await Backlogs.AreKnownAsync(cluster)) return new(targets, null);
         (ConfigResource[] all, bool isHidden) = created.Length > 0 ? await ListAsync(cluster) : ([], false);
         string[] missing = [.. created.Where(name => !all.Contains(new ConfigResource(ConfigResourceKind.Topic, name)))];
@@ -36,8 +36,8 @@ internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string>
             {
                 isHidden |= (KafkaError)result.ErrorCode is KafkaError.TopicAuthorizationFailed or KafkaError.GroupAuthorizationFailed;
                 ConfigResource source = new((ConfigResourceKind)result.ResourceType, result.ResourceName);
-                if (result.Configs is not [{ Value: { Length: > 0 } target }]) continue;
-                if (sources.Contains(source) || missing.Contains(target)) targets[source] = target;
+                foreach (string target in ConfigValues.List(result.Configs is [{ Value: { } names }] ? names : ""))
+                    if (sources.Contains(source) || missing.Contains(target)) targets.Add(new(source, target));
             }
         }
 
@@ -48,7 +48,7 @@ internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string>
     /// <exception cref="ClientException">No broker answers.</exception>
     public static async Task<DeliveryLinks> ReadAllAsync(KafkaCluster cluster)
     {
-        if (!await Backlogs.AreKnownAsync(cluster)) return new(new Dictionary<ConfigResource, string>(), null);
+        if (!await Backlogs.AreKnownAsync(cluster)) return new([], null);
         (ConfigResource[] all, bool isHidden) = await ListAsync(cluster);
         if (isHidden)
             all = [.. (await cluster.MetadataAsync(null)).Topics.Select(one => new ConfigResource(ConfigResourceKind.Topic, one.Name!))];

@@ -96,7 +96,8 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
         try
         {
             IReadOnlyList<SettingRow> settings = await new SettingsOwner(ConfigResourceKind.Group, group).ReadAsync(cluster);
-            if (needsSetting && !settings.Any(one => one.Name == DeadLetterConfigs.Topic && one.Value == topic))
+            string letterTopics = settings.FirstOrDefault(one => one.Name == DeadLetterConfigs.Topic)?.Value ?? "";
+            if (needsSetting && !ConfigValues.List(letterTopics).Contains(topic))
                 return ([], $"the group {group} does not put its letters into {topic}.");
             return ((await GroupDescription.OfAsync(cluster, group)).Partitions, null);
         }

@@ -46,21 +46,26 @@ internal sealed record OpenLetters(string Topic, IReadOnlyDictionary<string, lon
         }
     }
 
-    /// <summary>A sentence about a share group's open letters; null if it has none, or if they cannot be read.</summary>
+    /// <summary>Sentences about a share group's open letters; null if it has none, or if they cannot be read.</summary>
     public static async Task<string?> DescribeAsync(KafkaCluster cluster, GroupDetails group)
     {
         if (group.Kind != GroupRoster.Share) return null;
         DeliveryLinks links = await DeliveryLinks.ReadAsync(cluster, [ConfigResource.OfGroup(group.Group)], created: []);
-        if (links.Targets.Values.FirstOrDefault() is not { } topic) return null;
-        try
+        List<string> sentences = [];
+        foreach ((_, string topic) in links.Targets)
         {
-            OpenLetters open = await CountAsync(cluster, topic);
-            FailedRecords own = new(topic, group.Group, open.ByGroup.GetValueOrDefault(group.Group), open.IsPartial, open.Doubt);
-            return own.Count == 0 ? null : $"{own.InWords()}. {own.Doubt}".TrimEnd();
+            try
+            {
+                OpenLetters open = await CountAsync(cluster, topic);
+                FailedRecords own = new(topic, group.Group, open.ByGroup.GetValueOrDefault(group.Group), open.IsPartial, open.Doubt);
+                if (own.Count > 0) sentences.Add($"{own.InWords()}. {own.Doubt}".TrimEnd());
+            }
+            catch (ClientException)
+            {
+                // The caller may still see the letters in the group's other topics.
+            }
         }
-        catch (ClientException)
-        {
-            return null;
-        }
+
+        return sentences.Count == 0 ? null : string.Join(' ', sentences);
     }
 }

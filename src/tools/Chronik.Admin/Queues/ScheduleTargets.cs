@@ -10,7 +10,7 @@ internal static class ScheduleTargets
 {
     /// <summary>Null if the topic is no schedule, or if the caller may not see its settings.</summary>
     public static async Task<string?> FindAsync(KafkaCluster cluster, string topic) =>
-        (await DeliveryLinks.ReadAsync(cluster, [new(ConfigResourceKind.Topic, topic)], created: [])).Targets.Values.FirstOrDefault();
+        (await DeliveryLinks.ReadAsync(cluster, [new(ConfigResourceKind.Topic, topic)], created: [])).Targets.FirstOrDefault().Value;
 
     /// <summary>A new schedule gets as many partitions as its target, so that each delivery can take many records.</summary>
     /// <returns>That number, or a note that the target is missing. Neither for other topics, and for a hidden target.</returns>

@@ -24,7 +24,8 @@ internal sealed class NodeDeliveryTargets(NodeContext node) : IDeliveryTargets
     /// Uses the image that was read last, because a starting node publishes it only after its replicas are configured. With the empty
     /// published image, they would discard dead records.
     /// </remarks>
-    public DeadLetterConfig? LettersOf(string groupId) => DeadLetterConfigs.Parse(node.Metadata.LastRead.Image, groupId);
+    public DeadLetterConfig? LettersOf(string groupId, string source) =>
+        DeadLetterConfigs.Parse(node.Metadata.LastRead.Image, groupId, source);
 
     public bool MayCopy(DeadLetterConfig letters, string source)
     {

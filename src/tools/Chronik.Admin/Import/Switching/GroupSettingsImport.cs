@@ -17,7 +17,8 @@ internal sealed class GroupSettingsImport(ImportClusters clusters, string group,
         if (atSource.Count == 0) return;
         Dictionary<string, string> missing = FindMissing(atSource, await _owner.ReadAsync(clusters.Target));
         if (missing.Count == 0) return;
-        if (missing.GetValueOrDefault(QueueKeys.LetterTopic) is { Length: > 0 } letters) await RequireLetterTopicAsync(letters);
+        foreach (string letters in ConfigValues.List(missing.GetValueOrDefault(QueueKeys.LetterTopic, "")))
+            await RequireLetterTopicAsync(letters);
         string text = string.Join(' ', missing.Select(setting => $"{setting.Key}={setting.Value}"));
         try
         {

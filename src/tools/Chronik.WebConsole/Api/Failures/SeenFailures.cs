@@ -73,13 +73,12 @@ internal sealed class SeenFailures(HttpCaller caller, MetadataImage image, Block
             ? new(isBlocked, letters.Sum(row => row.Count), isUncounted || letters.Any(row => row.IsPartial), dropped)
             : null;
 
-    /// <summary>The group's topic for letters, if that may have letters that are not counted.</summary>
-    private string? UncountedTopicOf(string group)
-    {
-        if (QueueSettings.LetterTopicOf(image, group) is not { } topic || !image.Topics.ContainsKey(topic)) return null;
-        bool isFullyCounted = MayRead(topic) && counter.IsFullyCounted(topic) && !Letters.Any(row => row.IsPartial && row.Topic == topic);
-        return isFullyCounted ? null : topic;
-    }
+    /// <summary>The first of the group's topics for letters that may have letters that are not counted.</summary>
+    private string? UncountedTopicOf(string group) =>
+        DeadLetterConfigs.TopicsOf(image, group).FirstOrDefault(topic => image.Topics.ContainsKey(topic) && !IsFullyCounted(topic));
+
+    private bool IsFullyCounted(string topic) =>
+        MayRead(topic) && counter.IsFullyCounted(topic) && !Letters.Any(row => row.IsPartial && row.Topic == topic);
 
     private string? CauseOf(BlockedDelivery row) =>
         row.Cause is { } cause && MayRead(row.Topic) ? HiddenTopics.From(caller, image).Mask(cause) : null;

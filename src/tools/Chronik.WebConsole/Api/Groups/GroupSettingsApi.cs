@@ -35,7 +35,8 @@ internal static class GroupSettingsApi
     private static string? WarningOf(ApiCall call, string name, string? value) => (name, value) switch
     {
         (DeadLetterConfigs.Topic, null or "") => "The group will drop its failed records, also those that wait for their letter now.",
-        (DeadLetterConfigs.Topic, { } topic) when call.Caller.SeesTopic(topic) && !call.Metadata.Topics.ContainsKey(topic) =>
+        (DeadLetterConfigs.Topic, { } topics) when ConfigValues.List(topics)
+            .FirstOrDefault(one => call.Caller.SeesTopic(one) && !call.Metadata.Topics.ContainsKey(one)) is { } topic =>
             $"{topic} does not exist yet. Failed records wait until you create it with {DeadLetterConfigs.Consent}=true.",
         (DeadLetterConfigs.Copies, "true") => "Everyone who may read the dead-letter topic will see the failed records.",
         (GroupConfigs.ShareReset, _) => "This affects only partitions in which the group has not begun. To move it, reset its offsets.",
