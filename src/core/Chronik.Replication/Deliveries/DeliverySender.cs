@@ -83,7 +83,7 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
                 TimeSpan waited = group.Node.Time.GetElapsedTime(_failedAt);
                 return waited < RetryDelay ? RetryDelay - waited : Retry();
             case Stage.Committing when IsReadyToSend:
-                return _isFresh ? Send() : Retry();
+                return _isFresh ? Send(source.Find(_open!.Target.Topic)) : Retry();
             case Stage.SequenceRejected:
                 group.Effects.Log($"{group.Name}: {_open!.Target} may have lost some of {Subject}, as in a take-over");
                 return ReplaceOpen(WithNewProducerId());
@@ -181,11 +181,11 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         Delivery? rest = source.Trim(_open!);
         if (rest is not null && _stage == Stage.Failed && FindNewTarget() is { } newTarget) rest = rest with { Target = newTarget };
         if (!ReferenceEquals(rest, _open)) return ReplaceOpen(rest);
-        TopicConfig? targetConfig = source.Find(_open!.Target.Topic).Config;
-        string? obstacle = targetConfig is null ? null : source.FindObstacle(targetConfig);
-        if ((obstacle ?? source.Find(_open.Target.Topic).Problem) is { } problem) return Fail(problem);
+        DeliveryTarget target = source.Find(_open!.Target.Topic);
+        string? obstacle = target.Config is null ? null : source.FindObstacle(target.Config);
+        if ((obstacle ?? target.Problem) is { } problem) return Fail(problem);
         bool isOld = group.Node.NowMs - new RecordBatchView(_open.Batch).MaxTimestamp > AgeMaxMs;
-        return isOld && group.Node.Storage.HasRoomToDeliver ? ReplaceOpen(WithPresentTime()) : Send();
+        return isOld && group.Node.Storage.HasRoomToDeliver ? ReplaceOpen(WithPresentTime()) : Send(target);
     }
 
     /// <summary>
@@ -202,11 +202,11 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         return RetryDelay;
     }
 
-    private TimeSpan? Send()
+    private TimeSpan? Send(DeliveryTarget target)
     {
-        if (source.Find(_open!.Target.Topic).Problem is { } problem) return Fail(problem);
+        if (target.Problem is { } problem) return Fail(problem);
         _stage = Stage.Sending;
-        group.Effects.Send(_open);
+        group.Effects.Send(_open!);
         return null;
     }
 
