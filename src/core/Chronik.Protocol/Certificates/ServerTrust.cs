@@ -18,6 +18,12 @@ internal sealed record ServerTrust(TrustStore? Authorities, string AdviceForAuth
         "Use a name of the certificate in the server's address, or give the server a certificate with this one among its alternative "
         + "names.";
 
+    /// <summary>The host names and addresses among a certificate's alternative names; null if it lacks that extension.</summary>
+    public static string[]? AlternativeNamesOf(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault() is { } names
+            ? [.. names.EnumerateDnsNames(), .. names.EnumerateIPAddresses().Select(address => address.ToString())]
+            : null;
+
     /// <param name="hasChainErrors">The system has refused the chain.</param>
     /// <param name="hasOtherName">The system has refused the certificate's names.</param>
     /// <param name="now">Serves only to explain a refusal.</param>
@@ -56,13 +62,6 @@ internal sealed record ServerTrust(TrustStore? Authorities, string AdviceForAuth
 
     private static string Format(DateTime time) => time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
 
-    private static string NamesOf(X509Certificate2 certificate)
-    {
-        string[] names =
-        [
-            .. certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
-                .SelectMany(all => all.EnumerateDnsNames().Concat(all.EnumerateIPAddresses().Select(address => address.ToString()))),
-        ];
-        return names.Length > 0 ? string.Join(", ", names) : certificate.Subject;
-    }
+    private static string NamesOf(X509Certificate2 certificate) =>
+        AlternativeNamesOf(certificate) is { Length: > 0 } names ? string.Join(", ", names) : certificate.Subject;
 }

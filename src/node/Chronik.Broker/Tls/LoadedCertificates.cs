@@ -30,7 +30,8 @@ internal sealed class LoadedCertificates : IDisposable
         Context = SslStreamCertificateContext.Create(own, chain, offline: true, AuthoritiesToName());
         _sentChain = [own, .. Context.IntermediateCertificates.Where(cert => !TrustStore.IsRoot(cert))];
         _firstExpiry = FindExpiries().MinBy(expiry => expiry.Time)!;
-        Names = NamesOf(own);
+        string[] names = ServerTrust.AlternativeNamesOf(own) ?? [own.GetNameInfo(X509NameType.SimpleName, forIssuer: false)];
+        Names = [.. names];
     }
 
     /// <summary>The certificate with its chain and key.</summary>
@@ -107,14 +108,6 @@ internal sealed class LoadedCertificates : IDisposable
     public void Dispose()
     {
         foreach (X509Certificate2 certificate in _chain.Append(_own)) certificate.Dispose();
-    }
-
-    private static HashSet<string> NamesOf(X509Certificate2 certificate)
-    {
-        X509SubjectAlternativeNameExtension? names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault();
-        return names is null
-            ? [certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false)]
-            : [.. names.EnumerateDnsNames(), .. names.EnumerateIPAddresses().Select(address => $"{address}")];
     }
 
     private bool HasValidAuthority(DateTime now) => LongestValidAuthority?.NotAfter.ToUniversalTime() > now;
