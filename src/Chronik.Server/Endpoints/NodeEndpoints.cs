@@ -61,8 +61,11 @@ internal sealed class NodeEndpoints
 
     public IReadOnlyList<NodeEndpoint> All { get; }
 
+    /// <summary>True if Kafka's clients need a proof or a permission.</summary>
+    public bool IsKafkaGuarded => _authenticating is not null || _checksAcls;
+
     /// <summary>True if Kafka's clients meet logins, TLS or ACLs.</summary>
-    public bool IsKafkaSecured => _authenticating is not null || _encrypted is not null || _checksAcls;
+    public bool IsKafkaSecured => IsKafkaGuarded || _encrypted is not null;
 
     /// <summary>The table, a line for each endpoint. It is empty for a node that is all on loopback and has no security.</summary>
     public IEnumerable<string> Table => All.All(endpoint => endpoint is { IsLocal: true, NeedsProof: false, IsEncrypted: false })

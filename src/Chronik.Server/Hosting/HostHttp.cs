@@ -1,4 +1,3 @@
-using Chronik.Broker.Tls;
 using Chronik.Gateway;
 using Chronik.Gateway.Access;
 using Chronik.Http;
@@ -26,7 +25,7 @@ internal sealed class HostHttp
     {
         HostNames names = NamesOf(options, log);
         _consolePort = options.Http;
-        _console = RoutesOf(host, HealthOf(host, options), GuardOf(endpoints.Http), audit, services);
+        _console = RoutesOf(host, HealthOf(host, endpoints.IsKafkaGuarded), GuardOf(endpoints.Http), audit, services);
         if (endpoints.Registry is { } registry)
         {
             RegistryRoutes routes = new(() => host.Schemas, () => _quotas, () => $"{host.Node!.ClusterId}", audit);
@@ -70,10 +69,8 @@ internal sealed class HostHttp
     }
 
     /// <summary>These routes need no login. So they name no topic where other callers need a login or a permission for that.</summary>
-    private static HealthRoutes HealthOf(ChronikHost host, ChronikOptions options)
+    private static HealthRoutes HealthOf(ChronikHost host, bool isGuarded)
     {
-        bool isGuarded = options.Gateway.Access.Mode == AccessMode.On
-            || options.Kafka.Any(listener => listener.Info.HasLogin || listener.Tls?.Clients == ClientCertificates.Required);
         return new(() => Shown(host.WhyNotReady), host.WhyNotCaughtUpAsync, () => Shown(host.ServingProblemText), NotFound);
 
         string? Shown(string? problem) => isGuarded && problem is not null && host.Node is { } node
