@@ -23,6 +23,7 @@ internal sealed class NodeEndpoints
     private readonly NodeEndpoint? _encrypted; // The first Kafka listener with TLS.
     private readonly bool _isKafkaLocal;
     private readonly bool _checksAcls;
+    private readonly bool _canLogIn; // True if a caller of the HTTP port can show all that one of the Kafka listeners asks for.
     private readonly string _interBroker;
     private readonly HashSet<string> _insecure;
     private readonly OperatorLogin _operatorLogin;
@@ -37,6 +38,7 @@ internal sealed class NodeEndpoints
         _encrypted = Array.Find(kafka, endpoint => endpoint.IsEncrypted);
         _isKafkaLocal = Array.TrueForAll(kafka, endpoint => endpoint.IsLocal);
         _checksAcls = options.Gateway.Access.Mode == AccessMode.On;
+        _canLogIn = Array.Exists(kafka, endpoint => HttpAccessPolicy.CanLogIn(SecurityOf(endpoint), options.Http.Tls));
         _interBroker = options.Gateway.InterBrokerListener;
         _insecure = InsecureOf(options);
         _operatorLogin = OperatorLoginOf(options, kafka);
@@ -137,19 +139,10 @@ internal sealed class NodeEndpoints
     private static string? CertificateFor(Listener port) =>
         port.Tls is { Clients: ClientCertificates.Required } tls ? $"a certificate of {Path.GetFileName(tls.Files.TrustStore)}" : null;
 
-    private static bool SharesAuthority(Listener kafka, Listener other) =>
-        kafka.Tls is { Clients: not ClientCertificates.None } tls && tls.Files.TrustStore == other.Tls?.Files.TrustStore;
+    private static bool SharesAuthority(Listener kafka, Listener other) => HttpAccessPolicy.SharesAuthority(kafka.Tls, other.Tls);
 
     private static bool AdmitsAllCertificatesOf(NodeEndpoint kafka, NodeEndpoint http) =>
         SharesAuthority(kafka.Port, http.Port) && kafka.NeedsProof && kafka.Port.Info is { HasLogin: false, Names: null };
-
-    /// <summary>True if a caller of the HTTP port can show all that one of the Kafka listeners asks for.</summary>
-    private static bool CanLogIn(ChronikOptions options) => options.Kafka.Any(kafka =>
-    {
-        bool takesCertificates = options.Http.Tls is { Clients: not ClientCertificates.None } && SharesAuthority(kafka, options.Http);
-        if (!kafka.Info.HasLogin) return takesCertificates;
-        return HttpAccessPolicy.HasPasswords(kafka.Info) && (takesCertificates || CertificateFor(kafka) is null);
-    });
 
     private NodeEndpoint WithWarning(NodeEndpoint endpoint, Func<NodeEndpoint, string?> weaknessOf) =>
         !endpoint.IsLocal && !_insecure.Contains(endpoint.Name) && weaknessOf(endpoint) is { } weakness
@@ -164,7 +157,7 @@ internal sealed class NodeEndpoints
         if (Array.Exists(open, endpoint => !endpoint.IsLocal)) return OperatorLogin.None;
 
         // Operators on the node's machine keep a way in: where they cannot log in, and while they repair ACLs that have locked them out.
-        bool isOpenHere = open.Length > 0 || !CanLogIn(options) || options.Gateway.Access.Mode == AccessMode.Log;
+        bool isOpenHere = open.Length > 0 || !_canLogIn || options.Gateway.Access.Mode == AccessMode.Log;
         return isOpenHere ? OperatorLogin.OtherMachines : OperatorLogin.All;
     }
 
@@ -175,7 +168,7 @@ internal sealed class NodeEndpoints
 
         // Other machines can log in only with TLS. Without a way to log in, they get only the health routes.
         bool asksOthers = _checksAcls || _operatorLogin != OperatorLogin.None;
-        if (asksOthers && (!http.IsEncrypted || !(_checksAcls || CanLogIn(options)))) http = http with { IsLocal = true };
+        if (asksOthers && (!http.IsEncrypted || !(_checksAcls || _canLogIn))) http = http with { IsLocal = true };
         bool asks = (_checksAcls && _authenticating is not null)
             || _operatorLogin == OperatorLogin.All || (_operatorLogin == OperatorLogin.OtherMachines && !http.IsLocal);
         string login = port.Tls is { Clients: ClientCertificates.Requested } ? "a password or a certificate" : "a password";

@@ -37,7 +37,14 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
 
     public OperatorLogin OperatorLogin { get; init; }
 
-    public static bool HasPasswords(ListenerInfo listener) => listener.Login?.Mechanisms.Any(name => name != BearerExchange.Name) == true;
+    /// <summary>True if a Kafka listener takes certificates, and trusts the same authorities as another port.</summary>
+    public static bool SharesAuthority(TlsSettings? kafka, TlsSettings? other) =>
+        kafka is { Clients: not ClientCertificates.None } && kafka.Files.TrustStore == other?.Files.TrustStore;
+
+    /// <summary>True if a caller of an HTTP port can show all that a Kafka listener asks for.</summary>
+    public static bool CanLogIn(ListenerSecurity kafka, TlsSettings? httpTls) => Admits(
+        kafka, isCertified: httpTls is { Clients: not ClientCertificates.None } && SharesAuthority(kafka.Tls, httpTls),
+        hasPassword: kafka.Info.HasLogin);
 
     /// <summary>True if the routes for operators serve this caller only as a Kafka client, although no ACLs are enforced.</summary>
     public bool AsksOperator(CallerOrigin caller) =>
@@ -55,7 +62,7 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
     {
         if (UserOnListener(http, caller) is not { } httpUser) return null;
         IEnumerable<ListenerSecurity> listeners =
-            Reachable(caller).Where(listener => !listener.Info.HasLogin && SharesTrustStore(listener));
+            Reachable(caller).Where(listener => !listener.Info.HasLogin && SharesAuthority(listener.Tls, http.Tls));
         return listeners.Select(listener => UserOnListener(listener, caller)).OfType<string>().FirstOrDefault(httpUser);
     }
 
@@ -81,7 +88,7 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
         bool areAllOpen = !kafkaListeners.Any(listener => listener.NeedsProof);
         bool needsPrivacy = !areAllOpen || reachable.All(listener => listener.IsEncrypted);
         if (needsPrivacy && !IsPrivate(caller)) return $"passwords and records could be read on their way: set {TlsSetting}";
-        if (areAllOpen || reachable.Any(listener => Admits(listener, caller))) return null;
+        if (areAllOpen || reachable.Any(listener => Admits(listener, IsCertified(listener, caller), caller.HasPassword))) return null;
         // The caller is denied. The remaining checks only choose the most helpful reason.
         if (TakesPasswords && !caller.HasPassword) return "Kafka clients log in here: log in with a user and a password";
         if (caller is { Certificate: { } name, HasPassword: false }
@@ -96,6 +103,16 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
     private static string? UserOnListener(ListenerSecurity listener, CallerOrigin caller) =>
         caller.Certificate is { } name && listener.Info.Names is { } mappingRules ? mappingRules.Map(name) : caller.Certificate;
 
+    private static bool HasPasswords(ListenerInfo listener) => listener.Login?.Mechanisms.Any(name => name != BearerExchange.Name) == true;
+
+    private static bool Admits(ListenerSecurity listener, bool isCertified, bool hasPassword)
+    {
+        if (listener.Tls?.Clients == ClientCertificates.Required && !isCertified) return false;
+
+        // A password wins over a certificate, so the caller is then the password's user.
+        return listener.Info.HasLogin ? hasPassword && HasPasswords(listener.Info) : isCertified && !hasPassword;
+    }
+
     private static bool ListensAt(ListenerSecurity listener, IPAddress? reached)
     {
         IPAddress address = listener.Address;
@@ -106,18 +123,6 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
     private IEnumerable<ListenerSecurity> Reachable(CallerOrigin caller) =>
         kafkaListeners.Where(listener => caller.IsLoopback || ListensAt(listener, caller.Reached));
 
-    private bool SharesTrustStore(ListenerSecurity listener) =>
-        listener.Tls is { Clients: not ClientCertificates.None } tls && tls.Files.TrustStore == http.Tls?.Files.TrustStore;
-
-    private bool IsCertified(ListenerSecurity listener, CallerOrigin caller) =>
-        SharesTrustStore(listener) && UserOnListener(http, caller) is not null && UserOnListener(listener, caller) is not null;
-
-    private bool Admits(ListenerSecurity listener, CallerOrigin caller)
-    {
-        bool isCertified = IsCertified(listener, caller);
-        if (listener.Tls?.Clients == ClientCertificates.Required && !isCertified) return false;
-
-        // A password wins over a certificate, so the caller is then the password's user.
-        return listener.Info.HasLogin ? caller.HasPassword && HasPasswords(listener.Info) : isCertified && !caller.HasPassword;
-    }
+    private bool IsCertified(ListenerSecurity listener, CallerOrigin caller) => SharesAuthority(listener.Tls, http.Tls)
+        && UserOnListener(http, caller) is not null && UserOnListener(listener, caller) is not null;
 }
