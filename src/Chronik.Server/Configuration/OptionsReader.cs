@@ -226,7 +226,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         if (cluster is null || mode == PeerTlsMode.Off) return cluster;
         if (FileOf(ClusterSecret.Key) is { } file)
         {
-            NodeCertificates.ReadSecret(file).Dispose(); // Finds a mistake before the node starts.
+            _ = NodeCertificates.ReadSecrets(file); // Finds a mistake before the node starts.
             return cluster with { TlsMode = mode, SecretFile = file };
         }
 

@@ -26,7 +26,7 @@ internal sealed class NodeCertificates : IDisposable
             }
         }
 
-        if (options.Cluster?.SecretFile is { } file) Secret = ReadSecret(file);
+        if (options.Cluster?.SecretFile is { } file) Secret = new ClusterSecret(ReadSecrets(file));
 
         void Inform(string text) => log.LogLine(LogLevel.Information, text);
 
@@ -40,7 +40,7 @@ internal sealed class NodeCertificates : IDisposable
     public ClusterSecret? Secret { get; }
 
     /// <exception cref="ChronikStartException">The file cannot be used.</exception>
-    public static ClusterSecret ReadSecret(string file)
+    public static string[] ReadSecrets(string file)
     {
         try
         {

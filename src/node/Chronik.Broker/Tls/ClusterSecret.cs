@@ -24,18 +24,19 @@ internal sealed class ClusterSecret : IDisposable
     private readonly X509Certificate2 _own;
     private readonly SslStreamCertificateContext _context;
 
-    private ClusterSecret(string[] secrets)
+    /// <param name="secrets">From <see cref="Read"/>. This node proves the first one, and accepts all.</param>
+    public ClusterSecret(string[] secrets)
     {
-        _accepted = Array.ConvertAll(secrets, PublicKeyOf);
         using ECDsa key = KeyOf(secrets[0]);
+        _accepted = [key.ExportSubjectPublicKeyInfo(), .. secrets.Skip(1).Select(PublicKeyOf)];
         CertificateRequest request = new("CN=Chronik node", key, HashAlgorithmName.SHA256);
         _own = CertificateFile.ForTls(request.CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(1000)));
         _context = SslStreamCertificateContext.Create(_own, null, offline: true);
     }
 
-    /// <summary>The file has a secret in each line. This node proves the first one, and accepts all.</summary>
+    /// <summary>The file has a secret in each line.</summary>
     /// <exception cref="InvalidDataException">The file cannot be used; the message names the key.</exception>
-    public static ClusterSecret Read(string file)
+    public static string[] Read(string file)
     {
         string[] secrets;
         try
@@ -51,7 +52,7 @@ internal sealed class ClusterSecret : IDisposable
         // A comment, or the frame of a PEM block, would be a secret that others know.
         bool areAllSecrets = Array.TrueForAll(secrets, line => line.Length >= LengthMin && line[0] != '#' && !line.Any(char.IsWhiteSpace));
         return secrets.Length > 0 && areAllSecrets
-            ? new ClusterSecret(secrets)
+            ? secrets
             : throw new InvalidDataException(
                 $"{Key} = {file}: each line must be a secret of at least {LengthMin} characters, without spaces; {Advice}");
     }
