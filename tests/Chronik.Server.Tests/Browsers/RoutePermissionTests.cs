@@ -90,6 +90,12 @@ public sealed class RoutePermissionTests(Browser browser)
         Assert.Single((await user.SearchAsync("secret")).Records);
         Assert.Equal("up", (await user.GetAsync("nodes")).Text("0.state"));
         await user.FirstAnswersAsync(LargestTopics);
+
+        // A port that the network protects serves its first page to a stranger. The topics still need a login.
+        await broker.RestartAsync(("chronik.admin-password-file", password.Name), ("chronik.insecure-endpoints", "[HTTP]"));
+        using ApiClient visitor = new(broker.Host), known = new(broker.Host, "alice:hers");
+        await known.FirstAnswersAsync(LargestTopics);
+        Assert.False((await visitor.FirstAnswersAsync("session", "cluster")).TryGetProperty(LargestTopics, out _));
     }
 
     private async Task ShowsOnlyWhatIsAllowedAsync(ChronikHost host)
