@@ -151,7 +151,7 @@ public sealed class FullRestoreTests : IDisposable
         ];
         foreach (string command in commands) await node.RunAsync(command);
         await node.RunAsync("produce orders -H from=web", "tea\nrye\n");
-        await node.RunAsync("group reset billing -t orders --to 1 --execute");
+        await node.RunAsync("group reset billing -t orders --to 1 --kind consumer --execute");
         await node.RunAsync("topic partitions orders 2");
         await node.RunAsync("produce orders -p 1", "oat\n");
         await node.RunAsync("produce prices -K :", "tea:1\ntea:2\n");

@@ -85,7 +85,7 @@ public sealed class RestoredReadersTests : IDisposable
             await node.RunAsync("topic create plain aborted -c remote.storage.enable=true");
             await node.RunAsync("produce plain", "a\nb\nc\n");
             await node.RunAsync("produce aborted", "a\n");
-            await node.RunAsync("group reset done -t plain --to end --execute");
+            await node.RunAsync("group reset done -t plain --to end --kind consumer --execute");
             await node.RunAsync("cluster backup");
 
             // The open transaction keeps the other one's marker from the store, so the restore writes a marker after the jump.

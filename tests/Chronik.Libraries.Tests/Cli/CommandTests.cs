@@ -73,7 +73,7 @@ public sealed class CommandTests(BrokerFixture chronik) : IClassFixture<BrokerFi
     [InlineData("sharer", "--share-group")]
     public async Task A_group_loses_the_offsets_of_one_topic_and_keeps_the_others(string group, string option)
     {
-        await chronik.OutputAsync($"group config {group} share.auto.offset.reset=earliest");
+        if (option == "--share-group") await chronik.OutputAsync($"group config {group} share.auto.offset.reset=earliest");
         foreach (string topic in (string[])[$"{group}-old", $"{group}-new"])
         {
             await chronik.OutputAsync($"topic create {topic} -p 1");

@@ -21,8 +21,8 @@ public sealed class EveryCommandTests : IDisposable
         text produce k ~/value -k a --value-schema latest; get k a; text get k a --value-format auto
         schema compatibility k-value; schema delete k-value
         text produce t ~/value; consume t; text consume t --value-format auto
-        group reset g -t t --to end --execute; group reset h -t t --to end --execute; group list; group describe g; group config g
-        group delete-offsets g t; group delete h
+        group reset g -t t --to end --kind consumer --execute; group reset h -t t --to end --kind consumer --execute
+        group list; group describe g; group config g; group delete-offsets g t; group delete h
         topic create later -c schedule.target=t; schedule list later; schedule cancel later --id a
         topic create dlq.t -p 1 -c errors.deadletterqueue.group.enable=true; dead-letter list dlq.t; dead-letter count dlq.t
         dead-letter resend dlq.t --all --dry-run; dead-letter dismiss dlq.t --all
@@ -39,7 +39,7 @@ public sealed class EveryCommandTests : IDisposable
         refused cluster can-stop 7; refused cluster add; refused cluster unregister 1; refused cluster restore
         refused cluster demote 7; refused cluster drain 7; refused cluster remove 7; refused cluster standby 7
         cluster demote 1 --cancel; cluster drain 1 --cancel; cluster remove 1 --cancel; cluster standby 1 --cancel
-        topic create old -p 1 --profile source; group reset moved -t old --to end --execute --profile source
+        topic create old -p 1 --profile source; group reset moved -t old --to end --kind consumer --execute --profile source
         import plan old --from source; import run old --from source; import status old --from source; import verify old --from source
         import restart old --from source; import group moved --from source; import finish old --from source --quiet-for 0s
         profile delete source; text completion --line chronik

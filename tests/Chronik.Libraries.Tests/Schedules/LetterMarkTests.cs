@@ -79,7 +79,7 @@ public sealed class LetterMarkTests(SecuredFixture broker) : LetterRig(broker)
         await RunAsync("topic create dlq.old -c retention.ms=-1");
         await RunAsync("produce dlq.old");
         await RunAsync("dead-letter dismiss dlq.old --all");
-        await RunAsync("group reset reader --topic dlq.old --to end --execute");
+        await RunAsync("group reset reader --topic dlq.old --to end --kind consumer --execute");
         await Eventually.TrueAsync(async () =>
         {
             own.AdvanceTime(TimeSpan.FromDays(8));

@@ -144,7 +144,7 @@ public sealed class LetterResendTests(SecuredFixture broker) : LetterRig(broker)
         await CreateAsync();
         Login team = await Broker.CreateTeamAsync(Team);
         await Broker.OutputAsync($"produce {Jobs}", "tea");
-        await Broker.OutputAsync($"group reset {Team}.g --topic {Jobs} --to end --execute");
+        await Broker.OutputAsync($"group reset {Team}.g --topic {Jobs} --to end --kind consumer --execute");
         string headers = $"topic={Jobs} partition=0 offset=0 group={Team}.g attempts=3 error=Spilled";
         await WriteAsync([Record(null, "tea", headers.Split(' ').Select(header => $"chronik.{header}"))]);
         Assert.EndsWith($"{Jobs}-0@0\t{Team}.g\t3\tSpilled\n", await Broker.OutputAsync($"dead-letter list {Letters}"));

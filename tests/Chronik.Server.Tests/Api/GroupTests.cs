@@ -119,6 +119,20 @@ public sealed class GroupTests(ConsoleBroker broker)
     }
 
     [Fact]
+    public async Task A_reset_creates_a_group_only_with_its_kind()
+    {
+        await broker.CreateAsync("unread");
+        await broker.CommitAsync("older", "unread", 0); // The API knows no groups until the first one has created the offsets' topic.
+        const string Reset = "groups/newer/reset";
+        string refusal = await Api.RefusedAsync(HttpStatusCode.BadRequest, "POST", Reset, new { to = "end", topic = "unread" });
+        Assert.Contains("name its kind", refusal);
+        await Api.RefusedAsync(HttpStatusCode.BadRequest, "POST", Reset, new { to = "end", topic = "unread", kind = "queue" });
+        JsonElement done = await Api.CallAsync("POST", Reset, new { to = "end", topic = "unread", kind = "share" });
+        Assert.Contains("--kind share", done.Text("command"));
+        Assert.Equal("share", (await Api.GetAsync("groups/newer")).Text("kind"));
+    }
+
+    [Fact]
     public async Task A_group_is_deleted_only_after_the_dry_run()
     {
         await broker.CreateAsync("left");

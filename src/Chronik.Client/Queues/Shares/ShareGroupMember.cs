@@ -34,7 +34,7 @@ internal sealed class ShareGroupMember(KafkaCluster cluster, string group, strin
         _epoch = 0; // After a failure the member joins again, because a lost answer may have had an assignment.
         ShareGroupHeartbeatResponse answer = await _coordinator.AskAsync(request, Version);
         if ((KafkaError)answer.ErrorCode == KafkaError.GroupIdNotFound)
-            throw new ClientException($"{group}: {answer.ErrorMessage ?? "this is not a share group"}");
+            throw new ClientException($"{group} is not a share group. Use another name, or drop its offsets: chronik group delete {group}");
         if ((KafkaError)answer.ErrorCode is KafkaError.UnknownMemberId or KafkaError.FencedMemberEpoch) return RetryTimeout.Backoff;
         _coordinator.ThrowIfError(answer.ErrorCode, answer.ErrorMessage);
         _epoch = answer.MemberEpoch;

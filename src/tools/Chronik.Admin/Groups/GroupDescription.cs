@@ -78,6 +78,21 @@ internal static class GroupDescription
         return new GroupDetails(group, roster.Kind, roster.State, rows, roster.Members);
     }
 
+    /// <summary>As <see cref="OfAsync"/>, but also describes a group that has only settings.</summary>
+    /// <exception cref="ClientException">The group does not exist, and has no settings.</exception>
+    public static async Task<GroupDetails> OfAnyAsync(KafkaCluster cluster, string group)
+    {
+        try
+        {
+            return await OfAsync(cluster, group);
+        }
+        catch (ClientException e) when (e.Error == KafkaError.GroupIdNotFound)
+        {
+            if (await ConfiguredGroup.FindAsync(cluster, group) is not { } configured) throw;
+            return new GroupDetails(group, configured.Kind, ConfiguredGroup.State, [], []);
+        }
+    }
+
     /// <summary>The state and the members; null if the group does not exist.</summary>
     public static async Task<GroupRoster?> RosterAsync(KafkaCluster cluster, string group)
     {

@@ -28,8 +28,11 @@ internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<Res
 
     /// <param name="topics">None for all topics in which the group has offsets.</param>
     /// <param name="partitions">None for all partitions.</param>
-    /// <exception cref="ClientException">The group has members, or the position does not exist.</exception>
-    public static async Task<GroupReset> PlanAsync(KafkaCluster cluster, string group, Position to, string[]? topics, int[]? partitions)
+    /// <param name="kind">consumer or share; null if the user has named none.</param>
+    /// <param name="withKind">Tells the user how to repeat the request with a kind.</param>
+    /// <exception cref="ClientException">The group has members, its kind is unknown or differs, or the position does not exist.</exception>
+    public static async Task<GroupReset> PlanAsync(
+        KafkaCluster cluster, string group, Position to, string[]? topics, int[]? partitions, string? kind, Func<string, string> withKind)
     {
         GroupRoster? roster = await GroupDescription.RosterAsync(cluster, group);
         if (roster?.Members.Count > 0) throw Refusal.Of(group, KafkaError.NonEmptyGroup);
@@ -50,7 +53,11 @@ internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<Res
             }
         }
 
-        return new GroupReset(group, roster?.Kind == GroupRoster.Share, rows);
+        if (kind is not null) await GroupKinds.RequireAsync(cluster, group, roster, kind);
+        kind ??= await GroupKinds.FindAsync(cluster, group, roster) ?? throw new ClientException(TerminalText.Escape(
+            $"{group} does not exist yet, so name its kind. For consumers: `{withKind(GroupRoster.Consumer)}`. "
+            + $"For the workers of a queue: `{withKind(GroupRoster.Share)}`."));
+        return new GroupReset(group, kind == GroupRoster.Share, rows);
     }
 
     /// <exception cref="ClientException">The broker refuses, for example because a member has joined.</exception>

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Chronik.Admin;
 using Chronik.Client;
+using Chronik.Model;
 
 namespace Chronik.Cli;
 
@@ -20,7 +21,13 @@ internal static class GroupCommands
             IReadOnlyList<GroupEntry> groups = await GroupListing.ListAsync(session.Cluster);
             bool hasLag = session.IsJson || session.Terminal.IsOutputRead; // Scripts rely on two columns.
             Dictionary<string, long> lags = hasLag ? await GroupListing.LagsAsync(session.Cluster, groups) : [];
-            IReadOnlyList<GroupRow> all = [.. groups.Select(group => new GroupRow(group.Group, group.State, lags.Find(group.Group)))];
+            string[] others = await ConfiguredGroup.ListOthersAsync(session.Cluster, groups);
+            IReadOnlyList<GroupRow> all =
+            [
+                .. groups.Select(group => new GroupRow(group.Group, group.State, lags.Find(group.Group)))
+                    .Concat(others.Select(name => new GroupRow(name, ConfiguredGroup.State, Lag: null)))
+                    .OrderBy(row => row.Group, StringComparer.Ordinal),
+            ];
             session.PrintResult(all, Json.Default.IReadOnlyListGroupRow, rows =>
             {
                 Table table = new("GROUP", "STATE", "LAG");
@@ -42,7 +49,7 @@ internal static class GroupCommands
             List<GroupDetails> groups = [];
             foreach (string name in session.Get(names))
             {
-                GroupDetails described = await GroupDescription.OfAsync(session.Cluster, name);
+                GroupDetails described = await GroupDescription.OfAnyAsync(session.Cluster, name);
                 described = await RebalanceRow.AddToAsync(session.Cluster, described);
                 groups.Add(await BlockingJob.WithKeysAsync(session.Cluster, described, mayRead: _ => true));
             }
@@ -50,6 +57,8 @@ internal static class GroupCommands
             foreach (GroupDetails group in groups)
             {
                 List<string> problems = await Backlogs.LetterProblemsAsync(session.Cluster, group);
+                if (group.State == ConfiguredGroup.State)
+                    problems.Add($"it has only settings, see {ShellCommand.LineWithName(["group", "config"], group.Group)}");
                 if (await OpenLetters.DescribeAsync(session.Cluster, group) is { } open) problems.Add(open);
                 problems.AddRange(DropWarning.Of(group, DateTimeOffset.UtcNow).Select(drop => $"{drop.InWords()}. {DropWarning.Cure}"));
                 problems.AddRange(
@@ -83,8 +92,7 @@ internal static class GroupCommands
             {
                 try
                 {
-                    await GroupDeletion.DeleteAsync(session.Cluster, name);
-                    session.PrintSuccess($"{TerminalText.Escape(name)} is deleted");
+                    await DeleteAsync(session, name);
                 }
                 catch (ClientException e)
                 {
@@ -95,6 +103,24 @@ internal static class GroupCommands
             CommandException.ThrowIfAny(refusals);
         });
         return command;
+    }
+
+    /// <summary>The settings stay. A queue that starts again under the same name must not lose its order or its dead letters.</summary>
+    private static async Task DeleteAsync(Session session, string name)
+    {
+        ConfiguredGroup? configured = await ConfiguredGroup.FindAsync(session.Cluster, name);
+        try
+        {
+            await GroupDeletion.DeleteAsync(session.Cluster, name);
+            session.PrintSuccess($"{TerminalText.Escape(name)} is deleted");
+        }
+        catch (ClientException e) when (e.Error == KafkaError.GroupIdNotFound && configured is not null)
+        {
+            session.PrintSuccess($"{TerminalText.Escape(name)} has no offsets to delete");
+        }
+
+        if (configured is not null)
+            session.PrintNote(TerminalText.Escape($"{name} keeps its settings. To remove them: {configured.CommandToRemove}"));
     }
 
     private static Command DeleteOffsets(Runner run)

@@ -20,6 +20,9 @@ internal sealed class GroupReading(
     /// <summary>Reads to the end of the partitions, or without end. Always leaves the group afterwards.</summary>
     public async Task RunAsync()
     {
+        await GroupKinds.RequireAsync(
+            session.Cluster, group, await GroupDescription.RosterAsync(session.Cluster, group), GroupRoster.Consumer);
+
         // Ctrl-C must not prevent the last commit.
         using KafkaCluster groupCluster = new(session.Dialer, session.Timeout, CancellationToken.None);
         GroupMember member = new(groupCluster, group, topic, instance: null);

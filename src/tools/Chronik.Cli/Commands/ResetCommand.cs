@@ -20,14 +20,17 @@ internal static class ResetCommand
             Description = "Only this topic, or one that the group has not read yet; may be repeated",
         };
         Option<int[]> partitions = new("--partition", "-p") { Description = "Only this partition; may be repeated" };
+        Option<string> kind = new("--kind") { Description = "The kind of a group that does not exist yet, unless its settings tell" };
+        kind.AcceptOnlyFromAmong(GroupRoster.Consumer, GroupRoster.Share);
         Option<bool> execute = new("--execute") { Description = "Change the offsets. Without this, changes are only shown." };
-        Command command = new("reset", "Changes the offsets of a group without members") { group, to, topics, partitions, execute };
+        Command command = new("reset", "Changes the offsets of a group without members") { group, to, topics, partitions, kind, execute };
         command.Aliases.Add("seek");
         run.SetAction(command, async session =>
         {
             Position position = Position.Parse(session.Get(to)!, DateTimeOffset.Now);
-            GroupReset reset =
-                await GroupReset.PlanAsync(session.Cluster, session.Get(group), position, session.Get(topics), session.Get(partitions));
+            GroupReset reset = await GroupReset.PlanAsync(
+                session.Cluster, session.Get(group), position, session.Get(topics), session.Get(partitions), session.Get(kind),
+                chosen => CommandWithKind(session, chosen));
             if (session.Get(execute)) await reset.ApplyAsync(session.Cluster);
             session.PrintResult(reset.Rows, Json.Default.IReadOnlyListResetRow, all =>
             {
@@ -42,5 +45,15 @@ internal static class ResetCommand
                 await notes.WriteLineAsync("Nothing has changed yet. Add --execute to move the group.");
         });
         return command;
+
+        string CommandWithKind(Session session, string chosen)
+        {
+            List<string> options = ["--to", session.Get(to)!];
+            foreach (string topic in session.Get(topics) ?? []) options.AddRange("-t", topic);
+            foreach (int partition in session.Get(partitions) ?? []) options.AddRange("-p", $"{partition}");
+            options.AddRange("--kind", chosen);
+            if (session.Get(execute)) options.Add("--execute");
+            return ShellCommand.LineWithName(["group", "reset"], session.Get(group), options);
+        }
     }
 }

@@ -11,7 +11,7 @@ public sealed class ChosenNameTests(SecuredFixture broker)
         const string Name = "x\e[31m\nrow\tcell\u009b\u202e";
         const string Shown = @"x\x1b[31m\x0arow\x09cell\x9b\u202e";
         await broker.RunAsync("topic create named");
-        await broker.OutputAsync($"group reset {Name} --topic named --to end --execute");
+        await broker.OutputAsync($"group reset {Name} --topic named --to end --kind consumer --execute");
         Assert.Contains(Shown, (await broker.RunAsync("group list", isPerson: isPerson)).Output);
         Assert.Contains(Shown, await broker.OutputAsync($"group delete {Name}"));
         Assert.Contains(Shown, (await broker.RunAsync($"group describe {Name}", isPerson: isPerson)).Errors);

@@ -51,6 +51,16 @@ public sealed class MovedGroupTests(ImportFixture import) : IClassFixture<Import
     }
 
     [Fact]
+    public async Task A_consumer_group_does_not_take_the_name_of_a_prepared_queue()
+    {
+        await CopyAsync("taken");
+        await PlaceAsync(import.Source, "taken", isShared: false, offset: 1);
+        await import.Target.OutputAsync("group config taken share.delivery.count.limit=7");
+
+        await import.RefusedAsync("group taken", "settings of a share group.*group config taken --reset share.delivery.count.limit");
+    }
+
+    [Fact]
     public async Task A_group_moves_only_with_its_dead_letter_topic()
     {
         await CopyAsync("mails");

@@ -32,8 +32,9 @@ internal sealed class GroupImport(ImportClusters clusters, string group, VerifyT
 
         // The group may have run at the source during the wait.
         if ((await ReadSourceAsync()).Offsets.Except(commits.Offsets).Any()) throw StillRuns(group);
-        GroupProgress here =
-            await GroupDescription.ProgressAsync(clusters.Target, group, await GroupDescription.RosterAsync(clusters.Target, group));
+        GroupRoster? roster = await GroupDescription.RosterAsync(clusters.Target, group);
+        await GroupKinds.RequireAsync(clusters.Target, group, roster, commits.IsShared ? GroupRoster.Share : GroupRoster.Consumer);
+        GroupProgress here = await GroupDescription.ProgressAsync(clusters.Target, group, roster);
         List<ImportedOffset> offsets = [];
         foreach (PartitionCopy copy in topics.SelectMany(topic => topic.Partitions).Where(copy => commits.Offsets.ContainsKey(copy.Name)))
         {

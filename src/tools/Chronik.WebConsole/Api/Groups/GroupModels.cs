@@ -5,7 +5,8 @@ namespace Chronik.WebConsole;
 /// <param name="To">A position, as <c>chronik group reset --to</c> takes it.</param>
 /// <param name="Topic">Null for all topics in which the group has offsets.</param>
 /// <param name="Partition">Null for all partitions.</param>
-internal sealed record OffsetReset(string To, string? Topic = null, int? Partition = null);
+/// <param name="Kind">consumer or share. A group that does not exist yet needs it, unless its settings tell.</param>
+internal sealed record OffsetReset(string To, string? Topic = null, int? Partition = null, string? Kind = null);
 
 /// <param name="Lag">Null if unknown, or if the group reads nothing.</param>
 /// <param name="Topics">The topics that the group reads.</param>

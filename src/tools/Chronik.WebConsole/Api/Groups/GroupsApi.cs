@@ -93,7 +93,7 @@ internal static class GroupsApi
         string id = IdOf(call, AclOperation.Read);
         GroupReset reset = await GroupReset.PlanAsync(
             call.Cluster, id, Position.Parse(asked.To, DateTimeOffset.Now), asked.Topic is { } named ? [named] : null,
-            asked.Partition is { } one ? [one] : null);
+            asked.Partition is { } one ? [one] : null, asked.Kind, kind => $"\"kind\": \"{kind}\"");
 
         // Check all topics first. Otherwise the broker would refuse the forbidden topics but commit the others.
         foreach (string topic in reset.Rows.Select(row => row.Topic).Distinct()) call.Require(AclOperation.Read, AclResource.Topic(topic));
@@ -106,6 +106,7 @@ internal static class GroupsApi
         List<string> command = ["group", "reset", id, "--to", asked.To];
         if (asked.Topic is not null) command.AddRange("-t", asked.Topic);
         if (asked.Partition is not null) command.AddRange("-p", $"{asked.Partition}");
+        if (asked.Kind is not null) command.AddRange("--kind", asked.Kind);
         long repeated = reset.Rows.Sum(row => Math.Max(0, -row.Skipped()));
         long skipped = reset.Rows.Sum(row => Math.Max(0, row.Skipped()));
         List<string> warnings = [];
