@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Chronik.Broker.Bootstrap;
 using Chronik.Broker.Controller;
+using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Storage;
@@ -239,6 +240,18 @@ public sealed class BootstrapTests : IAsyncLifetime
         BootstrapNode second = _world.Start(2, expect: 1, seeds: [7001, 7002]);
         await BootstrapWorld.FormedAsync(first, second);
         Assert.Equal(first.ClusterId, second.ClusterId);
+    }
+
+    [Fact]
+    public async Task The_refusal_of_a_seed_node_is_named_only_until_the_next_attempt()
+    {
+        BootstrapNode second = _world.Start(2, expect: 2, seeds: [7001, 7002]);
+        second.Bootstrap.Tell(new NodeDialed("127.0.0.1:7001", "is stopping"));
+        _world.Introduce(second);
+        await SaysAsync(second, "127.0.0.1:7001 is stopping");
+        second.Progress.Clear();
+        second.Bootstrap.Tell(new NodeDialed("127.0.0.1:7001", Refusal: null));
+        await SaysAsync(second, "nothing is heard of 127.0.0.1:7001; start the first seed node");
     }
 
     [Fact]

@@ -171,6 +171,20 @@ public sealed class PeerTransportTests : IAsyncLifetime
         Assert.Equal($"The node at 127.0.0.1:{_one.Address.Port} is refused: {why}", await SaidAsync(_two));
     }
 
+    [Fact]
+    public async Task Each_attempt_to_connect_tells_whether_it_was_refused()
+    {
+        Channel<object> heard = Channel.CreateUnbounded<object>();
+        ActorSystem system = _one.Transport.System;
+        system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new Listener(heard))), typeof(NodeDialed));
+        await _one.ConnectAsync(_two);
+        Assert.Equal(new NodeDialed($"127.0.0.1:{_two.Address.Port}", Refusal: null), await NextAsync());
+        await Assert.ThrowsAsync<InvalidAssociationException>(() => _one.Transport.Associate(_two.Address.WithHost("localhost")));
+        Assert.StartsWith("refuses the connection", (await NextAsync()).Refusal, StringComparison.Ordinal);
+
+        async Task<NodeDialed> NextAsync() => (NodeDialed)await heard.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
+    }
+
     [Theory]
     [InlineData("GET / HTTP/1.1\r\nHost: x\r\n\r\n", "is not a Chronik node: it sent \"GET / HTTP/1\"")]
     [InlineData("\0\u0001", "is not a Chronik node: it sent \"..\"")]

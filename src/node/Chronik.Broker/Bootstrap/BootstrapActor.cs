@@ -49,7 +49,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
         _progress = new BootstrapProgress(setup, _bootstrap.KnownNodes, _bootstrap.Founding, _bootstrap.Migration);
         Receive<GreetAgain>(_ => GreetAll());
         Receive<SeedResolved>(_progress.OnSeedResolved);
-        Receive<NodeRejected>(_progress.OnRejected);
+        Receive<NodeDialed>(_progress.OnDialed);
         Receive<NodeEnded>(ended =>
         {
             if (_bootstrap.KnownNodes.Find(ended.Node)?.Introduction is { } facts) _setup.Node.Peers.OnProcessEnded(facts.Id);

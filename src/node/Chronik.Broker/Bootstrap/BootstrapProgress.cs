@@ -11,7 +11,7 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
 
     private readonly HashSet<Address> _resolving = [];
     private readonly Dictionary<Address, string> _unresolved = []; // Seed nodes whose names could not be resolved, with the error.
-    private readonly Dictionary<string, string> _rejected = []; // The last refusal between this node and another, by its HOST:PORT.
+    private readonly Dictionary<string, string> _rejected = []; // By HOST:PORT: the refusal that ended the last attempt to connect.
     private readonly LogLimiter _lines = LogLimiter.ForProgress(setup.Node.Time, Interval);
 
     /// <param name="self">This node's introduction.</param>
@@ -32,11 +32,18 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
         string silent = string.Concat(SilentAddresses().Select(DescribeSilence));
         string differing = string.Concat(others.Where(facts => facts.Expect != setup.Expect)
             .Select(facts => $"; node {facts.Id} was told to wait for {facts.Expect}"));
-        string wayOut = _rejected.Count == 0 ? WayOut([self, .. others]) : "";
+        bool isRefused = SilentAddresses().Any(address => _rejected.ContainsKey(HostPortOf(address)));
+        string wayOut = isRefused ? "" : WayOut([self, .. others]);
         setup.Progress($"{DescribeWait(self, others, knowsEarlierMembers)}; {seen}{silent}{differing}{wayOut}");
     }
 
-    public void OnRejected(NodeRejected rejected) => _rejected[rejected.Node] = rejected.Reason;
+    public void OnDialed(NodeDialed dialed)
+    {
+        if (dialed.Refusal is { } refusal) _rejected[dialed.Node] = refusal;
+        else _rejected.Remove(dialed.Node);
+    }
+
+    private static string HostPortOf(Address address) => $"{address.Host}:{address.Port}";
 
     /// <summary>No other node can stand in for the first seed node, so this wait may never end by itself.</summary>
     private static string WayOut(List<NodeInfo> present) => Founding.LacksFirstSeed(present) && !present.Exists(facts => facts.IsFormed)
@@ -54,7 +61,7 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
 
     private string DescribeSilence(Address address)
     {
-        string node = $"{address.Host}:{address.Port}";
+        string node = HostPortOf(address);
         if (_rejected.TryGetValue(node, out string? reason)) return $"; {node} {reason}";
         string cause = _unresolved.TryGetValue(address, out string? error) ? $" ({error})" : "";
         return $"; nothing is heard of {node}{cause}";

@@ -12,7 +12,7 @@ namespace Chronik.Broker.Bootstrap;
 ///   bootstrap -- ResendMembers ---------------------> membership
 ///   node -- ContactPoints --------------------------> membership -- ContactPoints -------------------------------> bootstrap
 ///   transport -- NodeDisconnected ------------------> membership -- AssociationLost -----------------------------> bootstrap
-///   transport -- NodeEnded, NodeRejected -----------> membership -- NodeEnded, NodeRejected ---------------------> bootstrap
+///   transport -- NodeEnded, NodeDialed -------------> membership -- NodeEnded, NodeDialed -----------------------> bootstrap
 /// </code>
 /// A node without seed nodes creates an Akka cluster of its own, unless discovery finds other nodes. When this node has joined, bootstrap
 /// hears of all other members first and of this node last. From then on it knows all members that joined before this node.
@@ -75,7 +75,7 @@ internal sealed class MembershipActor : ReceiveActor
         });
         Receive<NodeDisconnected>(lost => bootstrap.Tell(new AssociationLost(lost.Node)));
         Receive<NodeEnded>(bootstrap.Tell);
-        Receive<NodeRejected>(bootstrap.Tell);
+        Receive<NodeDialed>(bootstrap.Tell);
 
         void Seen(Member member)
         {
@@ -88,7 +88,7 @@ internal sealed class MembershipActor : ReceiveActor
     {
         Context.System.EventStream.Subscribe(Self, typeof(NodeDisconnected));
         Context.System.EventStream.Subscribe(Self, typeof(NodeEnded));
-        Context.System.EventStream.Subscribe(Self, typeof(NodeRejected));
+        Context.System.EventStream.Subscribe(Self, typeof(NodeDialed));
         _cluster.Subscribe(
             Self, ClusterEvent.InitialStateAsSnapshot, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
         if (_setup is { Seeds.Count: 0, Discovers: false }) _cluster.Join(_cluster.SelfAddress);

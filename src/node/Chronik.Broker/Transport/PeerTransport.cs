@@ -97,6 +97,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token);
         timeout.CancelAfter(_connectionTimeout);
         PeerSocket? socket = null;
+        string? refusal = null;
         try
         {
             socket = await ConnectWithRetriesAsync(remoteAddress, timeout.Token).ConfigureAwait(false);
@@ -114,13 +115,17 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
             socket?.Dispose();
             if (e is PeerRejectedException rejected)
             {
-                _rejectedPeers.Report(endpoint, rejected.Message);
-                System.EventStream.Publish(new NodeRejected(endpoint, rejected.Message));
+                refusal = rejected.Message;
+                _rejectedPeers.Report(endpoint, refusal);
             }
 
             throw new InvalidAssociationException(e is OperationCanceledException
                 ? $"{endpoint} does not answer within {_connectionTimeout.TotalSeconds} s"
                 : $"{endpoint}: {e.Message}");
+        }
+        finally
+        {
+            System.EventStream.Publish(new NodeDialed(endpoint, refusal));
         }
     }
 
@@ -347,6 +352,7 @@ internal sealed record NodeDisconnected(Address Node);
 /// </summary>
 internal sealed record NodeEnded(Address Node);
 
-/// <summary>On the event stream: a node runs, but one of the two refuses the other. Bootstrap names the reason while it waits.</summary>
+/// <summary>On the event stream: an attempt to connect to a node has ended. Bootstrap names the last refusal while it waits.</summary>
 /// <param name="Node">As HOST:PORT.</param>
-internal sealed record NodeRejected(string Node, string Reason);
+/// <param name="Refusal">Why one of the two has refused the other; null if they are connected, or if the node has not answered.</param>
+internal sealed record NodeDialed(string Node, string? Refusal);
