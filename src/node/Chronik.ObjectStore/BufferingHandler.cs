@@ -1,3 +1,4 @@
+using System.Text;
 using Amazon.Runtime;
 using Chronik.Storage;
 
@@ -13,6 +14,8 @@ namespace Chronik.ObjectStore;
 /// </remarks>
 internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
+    private const int PageStartBytes = 1024;
+
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         HttpResponseMessage answer = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
@@ -27,6 +30,8 @@ internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHan
             }
 
             await answer.Content.LoadIntoBufferAsync(cancellationToken).ConfigureAwait(false);
+            if (answer.IsSuccessStatusCode)
+                RefuseWebPage(await answer.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false));
         }
         catch
         {
@@ -36,6 +41,16 @@ internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHan
 
         await Task.Yield(); // Leaves the thread that reads the socket, and continues on the thread pool.
         return answer;
+    }
+
+    /// <summary>The AWS SDK skips all that it does not know. It would take a web page for an empty list, or for a stored object.</summary>
+    /// <remarks>The content type does not tell, because some servers call every answer text/html. XML escapes the keys in a list.</remarks>
+    private static void RefuseWebPage(byte[] body)
+    {
+        string start = Encoding.UTF8.GetString(body, 0, Math.Min(body.Length, PageStartBytes));
+        if (start.Contains("<html", StringComparison.OrdinalIgnoreCase)
+            || start.Contains("<!doctype html", StringComparison.OrdinalIgnoreCase))
+            throw new IOException("a web page came in place of its answer, such as a proxy's login page. Check the address and the proxy.");
     }
 
     /// <summary>Creates the HTTP client of the AWS SDK.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
+using System.Xml;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -222,6 +223,11 @@ internal sealed class S3Store : IVersionedStore, IScannedStore
                 IsBusy = IsTransient(refused),
                 IsArchived = refused.ErrorCode == Archived,
             };
+        }
+        catch (Exception garbled) when (garbled is XmlException or AmazonUnmarshallingException)
+        {
+            const string Cause = "the answer is not in the format of S3. Check the address and the proxy.";
+            throw new ObjectStoreException($"{Name}: {Cause}", garbled) { IsTransient = true };
         }
         catch (TimeoutException late)
         {

@@ -222,6 +222,19 @@ public sealed class StoreTests : IDisposable
         Assert.Contains("no new token", refused.Message);
     }
 
+    [Theory]
+    [InlineData(false, "<html><body>Log in</body></html>", "a web page came")]
+    [InlineData(true, "<!DOCTYPE html><title>Log in</title>", "a web page came")]
+    [InlineData(false, "Log in", "not in the format of S3")]
+    public void A_login_page_is_neither_an_empty_list_nor_a_stored_object(bool writes, string page, string cause)
+    {
+        using FakeS3 server = new(_ => (200, page));
+        using IObjectStore store = StoreLocation.Open($"{server.Address}bucket/prefix");
+        ObjectStoreException refused = Assert.Throws<ObjectStoreException>(() =>
+            writes ? store.TryCreate("a", new byte[1], default) : store.List("", default).Any());
+        Assert.Contains(cause, refused.Message);
+    }
+
     [Fact]
     public void A_list_follows_a_token_unless_the_page_says_that_it_is_the_last()
     {
