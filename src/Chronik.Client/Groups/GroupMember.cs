@@ -89,16 +89,14 @@ internal sealed class GroupMember(KafkaCluster cluster, string group, string top
     /// <exception cref="ClientException">The coordinator refuses the member.</exception>
     public async Task<bool> HeartbeatAsync()
     {
-        HeartbeatResponse answer = await _coordinator.AskAsync(
-            new HeartbeatRequest { GroupId = group, GenerationId = _generation, MemberId = _id, GroupInstanceId = instance },
-            HeartbeatVersion).ConfigureAwait(false);
+        HeartbeatRequest request = new() { GroupId = group, GenerationId = _generation, MemberId = _id, GroupInstanceId = instance };
+        HeartbeatResponse answer = await _coordinator.AskAsync(request, HeartbeatVersion).ConfigureAwait(false);
         if (MustRejoin((KafkaError)answer.ErrorCode)) return false;
         Require(answer.ErrorCode);
         _heartbeatAt = Stopwatch.GetTimestamp();
         if (_assignedCounts.Count == 0) return true;
         Dictionary<string, int> partitionCounts = await CountPartitionsAsync(_assignedCounts.Keys).ConfigureAwait(false);
-        bool hasCountChanged = partitionCounts.Except(_assignedCounts).Any();
-        return !hasCountChanged;
+        return !partitionCounts.Except(_assignedCounts).Any();
     }
 
     /// <summary>Sends a heartbeat unless the last one is recent. Returns false if the member must join again.</summary>
@@ -117,9 +115,8 @@ internal sealed class GroupMember(KafkaCluster cluster, string group, string top
     /// <exception cref="ClientException">The coordinator refuses the request.</exception>
     public async Task<IReadOnlyDictionary<int, long>> CommittedAsync(IReadOnlyList<int> partitions)
     {
-        OffsetFetchResponse answer = await _coordinator.AskAsync(
-            new OffsetFetchRequest { GroupId = group, Topics = [new() { Name = topic, PartitionIndexes = [.. partitions] }] },
-            FetchVersions).ConfigureAwait(false);
+        OffsetFetchRequest request = new() { GroupId = group, Topics = [new() { Name = topic, PartitionIndexes = [.. partitions] }] };
+        OffsetFetchResponse answer = await _coordinator.AskAsync(request, FetchVersions).ConfigureAwait(false);
         Require(answer.ErrorCode);
         Dictionary<int, long> committed = [];
         foreach (OffsetFetchResponse.OffsetFetchResponsePartition partition in answer.Topics.SelectMany(one => one.Partitions))

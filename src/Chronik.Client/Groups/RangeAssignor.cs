@@ -13,13 +13,14 @@ internal static class RangeAssignor
     /// <summary>The assignor's name in Kafka's protocol.</summary>
     public const string Name = "range";
 
+    public static readonly byte[] Mark = [.. "chronik"u8];
     private const short Version = 0;
 
-    /// <summary>The metadata that a member sends when it joins.</summary>
-    public static byte[] Subscribe(string topic) => Write(new ConsumerProtocolSubscription { Topics = [topic] });
+    /// <summary>The metadata that a member sends when it joins. The mark shows that it skips records that were resent for others.</summary>
+    public static byte[] Subscribe(string topic) => Write(new ConsumerProtocolSubscription { Topics = [topic], UserData = Mark });
 
     public static IReadOnlyList<string> TopicsOf(IEnumerable<JoinGroupResponse.JoinGroupResponseMember> members) =>
-        [.. members.SelectMany(member => SubscriptionOf(member.Metadata)).Distinct()];
+        [.. members.SelectMany(member => SubscriptionOf(member.Metadata).Topics).Distinct()];
 
     /// <param name="members">All members, with the topics that they read.</param>
     /// <param name="partitions">The number of partitions of each existing topic.</param>
@@ -32,7 +33,7 @@ internal static class RangeAssignor
         {
             List<string> readers =
             [
-                .. members.Where(member => SubscriptionOf(member.Metadata).Contains(topic))
+                .. members.Where(member => SubscriptionOf(member.Metadata).Topics.Contains(topic))
                     .OrderBy(member => member.GroupInstanceId ?? member.MemberId, StringComparer.Ordinal).Select(member => member.MemberId),
             ];
             // Each reader gets equally many consecutive partitions, and the first readers get one more each for the remainder. For example,
@@ -63,10 +64,10 @@ internal static class RangeAssignor
         ];
     }
 
-    private static IEnumerable<string> SubscriptionOf(ReadOnlyMemory<byte> metadata)
+    public static ConsumerProtocolSubscription SubscriptionOf(ReadOnlyMemory<byte> metadata)
     {
         KafkaReader reader = new(metadata);
-        return ConsumerProtocolSubscription.Read(ref reader, VersionOf(ref reader, ConsumerProtocolSubscription.MaxVersion)).Topics;
+        return ConsumerProtocolSubscription.Read(ref reader, VersionOf(ref reader, ConsumerProtocolSubscription.MaxVersion));
     }
 
     // Newer versions only add fields at the end, so they can be read as the newest known version.

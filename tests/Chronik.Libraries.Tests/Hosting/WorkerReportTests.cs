@@ -27,7 +27,7 @@ public sealed class WorkerReportTests(BrokerFixture broker) : IClassFixture<Brok
         {
             await first.Log.WaitForAsync($"skips up to 3 existing records of {_name}, because its share.auto.offset.reset is latest");
             string group = await broker.OutputAsync($"group describe {_name} --json");
-            Assert.Matches("\"mailer-7-[a-zA-Z0-9]{8}\"", group);
+            Assert.Matches("\"mailer-7-[a-zA-Z0-9]{7}~\"", group);
             Assert.Contains("\"akka\"", group, StringComparison.Ordinal);
         }
 
