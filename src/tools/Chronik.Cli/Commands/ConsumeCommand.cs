@@ -123,7 +123,8 @@ internal sealed class ConsumeCommand(Runner run)
     private static async Task ReadAsync(Session session, Source source, ReadOptions reading)
     {
         (string topic, int[] partitions) = source;
-        Consumer consumer = new(session.Cluster, topic, reading.Output) { ReadsAllPartitions = reading.IsOfAllPartitions };
+        Consumer consumer =
+            new(session.Cluster, topic, reading.Output) { ReadsAllPartitions = reading.IsOfAllPartitions, Group = reading.Group };
         if (reading.Group is { } group)
         {
             await new GroupReading(session, topic, group, consumer, reading.Position, reading.IsEndless, partitions.Length).RunAsync();

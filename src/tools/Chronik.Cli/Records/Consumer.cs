@@ -1,3 +1,4 @@
+using Chronik.Admin;
 using Chronik.Client;
 using Chronik.Protocol.RecordBatches;
 
@@ -13,6 +14,9 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordOutput 
 
     /// <summary>Whether a reading without end includes partitions that are added.</summary>
     public bool ReadsAllPartitions { get; init; }
+
+    /// <summary>If set, records that were resent for other groups are skipped. A reading without a group shows all records.</summary>
+    public string? Group { get; init; }
 
     /// <summary>True once the wanted number of records was printed.</summary>
     public bool HasEnough => output.HasEnough;
@@ -67,7 +71,9 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordOutput 
     private bool Print(int partition, in RecordView record)
     {
         if (HasEnough) return false;
-        output.PrintIfMatching(topic, partition, record);
+        bool isForOthers = Group is not null && record.HeaderText(ResentHeader.Name) is not null
+            && ResentHeader.IsForOthers(ReadRecord.Of(partition, record), topic, Group);
+        if (!isForOthers) output.PrintIfMatching(topic, partition, record);
         _nextOffsets[partition] = record.Offset.Value + 1;
         return true;
     }
