@@ -8,7 +8,7 @@ using Chronik.Hosting.Tests;
 
 namespace Chronik.Client.Tests;
 
-/// <summary>Who gets a record that was resent with --only-failed-group.</summary>
+/// <summary>Who gets a record that was resent for the group that failed.</summary>
 public sealed class ResentRecordTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
 {
     private readonly TestQueue _queue = new(broker);
@@ -45,7 +45,8 @@ public sealed class ResentRecordTests(BrokerFixture broker) : IClassFixture<Brok
             }, cancellationToken: stop.Token)));
         await client.SendAsync(Name, "tea");
         await Eventually.GetAsync(() => broker.RunAsync($"dead-letter count dlq.{Name}"), answer => answer.Output != "");
-        await broker.OutputAsync($"dead-letter resend dlq.{Name} --all --only-failed-group");
+        await Eventually.TrueAsync(() => runs.Contains("billing:tea"));
+        await broker.OutputAsync($"dead-letter resend dlq.{Name} --all");
         await client.SendAsync(Name, "end");
         await Eventually.TrueAsync(() => runs.Contains("billing:end") && runs.Contains("shipping:end"));
         Assert.Equal(["billing:end", "billing:tea", "shipping:end", "shipping:tea", "shipping:tea"], runs.Order());

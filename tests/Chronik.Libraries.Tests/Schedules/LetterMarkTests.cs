@@ -64,7 +64,7 @@ public sealed class LetterMarkTests(SecuredFixture broker) : LetterRig(broker)
         await WriteAsync([Letter("a", 5, "tea")]);
         Login team = await Broker.CreateTeamAsync(Team);
         await Broker.FailsAsync($"dead-letter list {Letters}", 0, "lack Describe on the group", login: team);
-        await Broker.FailsAsync($"{Resend} --all", 0, "a second run sends them again", login: team);
+        await Broker.FailsAsync($"{Resend} --all --only-failed-group", 0, "a second run sends them again", login: team);
         await Broker.FailsAsync($"{Dismiss} --all", 1, $"Read on the group chronik.letters.{Letters}", login: team);
         Assert.Equal(("tea\n", "a\t1\n"), (await JobsAsync(), await CountAsync()));
         await Broker.OutputAsync($"acl allow {Team} --operation Read --group chronik.letters.{Letters}");

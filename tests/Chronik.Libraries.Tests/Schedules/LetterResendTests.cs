@@ -13,17 +13,17 @@ public sealed class LetterResendTests(SecuredFixture broker) : LetterRig(broker)
     [InlineData("--all")]
     [InlineData("--all --group a")]
     [InlineData("-p 0 -o 0")]
-    public async Task A_record_with_several_letters_is_sent_once(string choice)
+    public async Task A_record_for_all_groups_is_sent_once_for_several_letters(string choice)
     {
         await CreateAsync();
         await WriteAsync([Letter("a", 5, "tea"), Letter("b", 5, "tea")]);
         await WriteAsync([Record(null, null, KafkaHeaders("c", 5))], partition: 1);
-        Assert.StartsWith("Would send 1 record", await Broker.OutputAsync($"{Resend} {choice} --dry-run"));
-        Assert.StartsWith("Sent 1 record", await Broker.OutputAsync($"{Resend} {choice}"));
+        Assert.StartsWith("Would send 1 record", await Broker.OutputAsync($"{Resend} {choice} --all-groups --dry-run"));
+        Assert.StartsWith("Sent 1 record", await Broker.OutputAsync($"{Resend} {choice} --all-groups"));
         Assert.StartsWith("Found no open letter", await Broker.OutputAsync($"{Resend} --all"));
         await Broker.FailsAsync($"{Resend} -p 0 -o 1", 1, "handled already");
         Assert.Equal("tea\n", await JobsAsync());
-        await Broker.OutputAsync($"{Resend} {choice} --again");
+        await Broker.OutputAsync($"{Resend} {choice} --all-groups --again");
         Assert.Equal("tea\ntea\n", await JobsAsync());
     }
 
@@ -33,9 +33,9 @@ public sealed class LetterResendTests(SecuredFixture broker) : LetterRig(broker)
         await CreateAsync();
         await WriteAsync([Letter("a", 5, "tea"), Letter("b,:ä", 5, "tea"), Letter("c", 5, "tea")]);
         await WriteAsync([Letter("a", 5, "tea")], partition: 1);
-        Assert.Contains("workers of other groups skip", await Broker.OutputAsync($"{Resend} -p 0 -o 0 --only-failed-group"));
+        Assert.Contains("readers in other groups skip", await Broker.OutputAsync($"{Resend} -p 0 -o 0 --only-failed-group"));
         Assert.Equal("b,:ä\t1\nc\t1\n", await CountAsync());
-        Assert.StartsWith("Sent 1 record", await Broker.OutputAsync($"{Resend} --all --only-failed-group"));
+        Assert.StartsWith("Sent 1 record", await Broker.OutputAsync($"{Resend} --all"));
         Assert.Equal("", await CountAsync());
         Assert.Equal([$"{Jobs}:a", $"{Jobs}:b,:ä {Jobs}:c"], await ReadGroupsAsync());
     }
@@ -46,7 +46,7 @@ public sealed class LetterResendTests(SecuredFixture broker) : LetterRig(broker)
         await CreateAsync();
         await WriteAsync([Letter("a", 5, "tea")]);
         await WriteAsync([Letter("b", 5, "tea")], partition: 1);
-        await Broker.OutputAsync($"{Resend} --all --only-failed-group");
+        await Broker.OutputAsync($"{Resend} --all");
         Assert.Equal([$"{Jobs}:a", $"{Jobs}:b"], await ReadGroupsAsync());
     }
 
@@ -60,8 +60,8 @@ public sealed class LetterResendTests(SecuredFixture broker) : LetterRig(broker)
         await Broker.OutputAsync($"produce {Jobs} -H {earlier[0]}", "tea");
         string[] copied = [.. earlier, $"{DeadLetterHeaders.Copied}=true"];
         await WriteAsync([Record(null, hasCopy ? "tea" : null, [.. KafkaHeaders("a", 0), .. hasCopy ? copied : []])]);
-        await Broker.OutputAsync($"{Resend} --all --only-failed-group");
-        await Broker.OutputAsync($"{Resend} --all --again");
+        await Broker.OutputAsync($"{Resend} --all");
+        await Broker.OutputAsync($"{Resend} --all --again --all-groups");
         Assert.Equal([$"{Jobs}:old", $"{Jobs}:a", ""], await ReadGroupsAsync());
     }
 
@@ -107,7 +107,8 @@ public sealed class LetterResendTests(SecuredFixture broker) : LetterRig(broker)
         await WriteAsync([Letter("a", 0, "4", "tea")]);
         Login team = await Broker.CreateTeamAsync(Team);
         await Broker.OutputAsync($"acl deny {Team} --operation DescribeConfigs --topic {Jobs}");
-        await Broker.FailsAsync($"{Resend} --all --dry-run", 0, "may replace newer values", login: team);
+        await Broker.FailsAsync($"{Resend} --all --dry-run", 1, "You lack DescribeConfigs", login: team);
+        await Broker.FailsAsync($"{Resend} --all --all-groups --dry-run", 0, "may replace newer values", login: team);
     }
 
     [Fact]
@@ -134,7 +135,7 @@ public sealed class LetterResendTests(SecuredFixture broker) : LetterRig(broker)
         await CreateAsync();
         await Broker.OutputAsync($"produce {Jobs} -H trace=7", "tea\nother\n");
         await WriteAsync([Record(null, "tea", KafkaHeaders("a", 0)), Record(null, "mirrored", KafkaHeaders("a", 1))]);
-        await Broker.OutputAsync($"{Resend} --all");
+        await Broker.OutputAsync($"{Resend} --all --all-groups");
         Assert.Equal("tea|trace=7;other|trace=7;tea|trace=7;mirrored|;", await Broker.OutputAsync($"consume {Jobs} --format %v|%h;"));
     }
 
@@ -150,7 +151,7 @@ public sealed class LetterResendTests(SecuredFixture broker) : LetterRig(broker)
         Assert.EndsWith($"{Jobs}-0@0\t{Team}.g\t3\tSpilled\n", await Broker.OutputAsync($"dead-letter list {Letters}"));
         await Broker.FailsAsync($"dead-letter resend {Letters} --all", 1, "Describe on the cluster", login: team);
         await Broker.OutputAsync($"dead-letter resend {Letters} --all");
-        Assert.Equal("tea|;tea|;", await Broker.OutputAsync($"consume {Jobs} --format %v|%h;"));
+        Assert.Equal($"tea|;tea|{ResentHeader.Name}={Jobs}:{Team}.g;", await Broker.OutputAsync($"consume {Jobs} --format %v|%h;"));
     }
 
     [Fact]

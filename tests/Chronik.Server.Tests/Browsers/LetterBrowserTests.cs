@@ -39,10 +39,12 @@ public sealed class LetterBrowserTests(ConsoleBroker broker, Browser browser)
         await tab.Page.GetByLabel("Handled letters, too").ClickAsync();
         await RowsAsync(3);
         Assert.Empty(await tab.FindingsAsync());
-        await tab.Page.GetByLabel("Only for the failed group").CheckAsync();
-        await Eventually.TrueAsync(() => tab.Page.Url.Contains("failed=", StringComparison.Ordinal));
+        await broker.CommitAsync("stackers", "crates", 0);
         await tab.ClickAsync("Send again 0@2");
-        await tab.ShowsAsync("workers of other groups skip", "--only-failed-group");
+        await tab.ShowsAsync("so you must choose", "stackers", "For all groups");
+        Assert.Empty(await tab.FindingsAsync());
+        await tab.ClickAsync("Only for the failed group");
+        await tab.ShowsAsync("readers in other groups skip", "--only-failed-group");
         await tab.ClickAsync("Send");
         await tab.ShowsAsync("Sent back");
         Assert.Equal(["oat", "tea"], (await broker.Api.SearchAsync("crates")).Records.Select(record => record.Text("value.text")).Order());

@@ -27,7 +27,9 @@ public sealed class QueueBrowserTests(ConsoleBroker broker, Browser browser) : Q
         await tab.ShowsAsync("parcels-1@0", "Offset rejected", "broken");
         Assert.Empty(await tab.FindingsAsync());
         await tab.ClickAsync("Send back 0@0");
-        await tab.ShowsAsync("Send 1 record back to parcels", "Every group");
+        await tab.ShowsAsync("Send 1 record back to parcels", "Only the groups that have failed");
+        await tab.ClickAsync("For all groups");
+        await tab.ShowsAsync("Every group", "--all-groups");
         await tab.ClickAsync("Send");
         await tab.ShowsAsync("Sent back");
         Assert.Equal("0 broken\nbroken\n|", await RunAsync("consume parcels"));

@@ -38,7 +38,7 @@ public sealed class QueueTests(ConsoleBroker broker) : QueueSteps(broker)
         Assert.StartsWith("2 ", await RunAsync($"dead-letter resend dlq.{name}"));
         Assert.StartsWith("0 Would send 1 record", await RunAsync($"dead-letter resend dlq.{name} --all --dry-run"));
         await RunAsync($"produce dlq.{name}", "no letter");
-        Assert.Matches("(?s)^1 Sent 1 record.*0@1 .*no origin", await RunAsync($"dead-letter resend dlq.{name} --all"));
+        Assert.Matches("(?s)^1 Sent 1 record.*0@1 .*no origin", await RunAsync($"dead-letter resend dlq.{name} --all --all-groups"));
         Assert.Equal($"0 {original}{original}|", await RunAsync($"consume {name} -p 1 -K : --headers"));
 
         await RunAsync($"topic empty {name}");
@@ -48,14 +48,23 @@ public sealed class QueueTests(ConsoleBroker broker) : QueueSteps(broker)
     }
 
     [Fact]
-    public async Task The_api_sends_a_letter_back_only_for_its_group()
+    public async Task The_api_sends_a_letter_back_only_for_its_group_unless_the_caller_must_choose()
     {
         await PrepareAsync("solo", copies: true);
         await RejectAsync("solo");
         await UntilAsync("dead-letter list dlq.solo", "Offset rejected");
-        const string Path = "topics/dlq.solo/dead-letters/resend?only-failed-group=true";
-        Assert.Contains("--only-failed-group", (await Broker.Api.CallAsync("POST", Path, new { })).Text("command"));
-        Assert.Matches(@"chronik\.resent\.for.solo:solo", await RunAsync("consume solo --headers"));
+        const string Path = "topics/dlq.solo/dead-letters/resend";
+        await Broker.Api.CallAsync("POST", Path, new { });
+        await Broker.CommitAsync("duo", "solo", 0);
+        Assert.Contains("now: duo.", await Broker.Api.RefusedAsync(HttpStatusCode.Conflict, "POST", $"{Path}?again=true", new { }));
+        foreach (string choice in (string[])["only-failed-group", "all-groups"])
+        {
+            string path = $"{Path}?again=true&{choice}=true";
+            Assert.Contains($"--{choice}", (await Broker.Api.CallAsync("POST", path, new { })).Text("command"));
+        }
+
+        const string ForSolo = "trace=7,chronik.resent.for=solo:solo";
+        Assert.Equal($"0 trace=7;{ForSolo};{ForSolo};trace=7;|", await RunAsync("consume solo --format %h;"));
     }
 
     [Fact]

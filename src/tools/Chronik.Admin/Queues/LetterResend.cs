@@ -7,38 +7,41 @@ namespace Chronik.Admin;
 /// <param name="DismissesRefused">True to mark the letters that cannot be sent, too.</param>
 internal sealed record ResendOptions(IReadOnlyCollection<string> Trusted, bool Overwrites = false, bool DismissesRefused = false)
 {
-    /// <summary>True to give each record a <see cref="ResentHeader"/> with the groups of its letters.</summary>
+    /// <summary>True if the user accepts that clients which ignore the <see cref="ResentHeader"/> get the records, too.</summary>
     public bool OnlyFailedGroup { get; init; }
+
+    /// <summary>True to send the records without that header, so that every group gets them.</summary>
+    public bool AllGroups { get; init; }
 }
 
 /// <summary>Writes the records of dead letters to their original partitions again, and then marks the letters as handled.</summary>
 /// <remarks>
 /// A letter is open until it is marked as handled. The marks of a partition are stored in a text of limited size, so there may be no room
 /// for another one. A parcel is a letter together with the record to send for it. A refused letter is reported and stays open. A broker
-/// that does not answer ends the run.
+/// that does not answer ends the run. Callers begin with a dry run, so that no record is sent if any of them needs the user's choice.
 /// </remarks>
 internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, LetterChoice choice, ResendOptions options, bool isDry)
 {
-    public const string Consequences =
-        "Every group reads such a record again, not only the one that failed. So it is sent once, however many letters are about it.";
-
-    private const string ConsequencesForGroup =
-        "Chronik's .NET workers of other groups skip such a record. Other consumers, and older workers, read it again.";
-
     private const int LettersAtOnce = 64; // A crash leaves at most so many records sent without a mark.
 
     private readonly LetterOriginals _originals = new(cluster, new LetterProof(cluster, choice.Topic, options.Trusted));
     private readonly NewerValues _newerValues = new(cluster, options, editor.RenewAsync);
+    private readonly ResendAudience _audience = new(cluster, options, editor.RenewAsync);
     private readonly ParcelWriter _writer = new(cluster);
-    private readonly ResendTally _tally = new(isByGroup: options.OnlyFailedGroup);
+    private readonly ResendTally _tally = new();
+    private readonly Dictionary<string, OriginSettings> _settings = [];
     private long _sentAndMarked;
 
     private bool MayMark => editor.Denial is null;
 
     /// <param name="isDry">True to find the records, but write nothing.</param>
-    /// <exception cref="ClientException">Every letter is refused, someone else handles the letters, or a broker fails.</exception>
+    /// <exception cref="ClientException">
+    /// Every letter is refused, the user must choose the groups, someone else handles the letters, or a broker fails.
+    /// </exception>
     public static async Task<LetterOutcome> RunAsync(KafkaCluster cluster, LetterChoice choice, ResendOptions options, bool isDry)
     {
+        if (options is { OnlyFailedGroup: true, AllGroups: true })
+            throw new ClientException("choose either `--only-failed-group` or `--all-groups`") { IsMisuse = true };
         await using MarkEditor editor = await MarkEditor.OpenAsync(cluster, choice.Topic, isDry);
         if (options.DismissesRefused) editor.RequirePermission();
         await choice.RequireNamedAsync(cluster, editor.Marks);
@@ -61,10 +64,10 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
             throw new ClientException(message) { Error = e.Error, IsTemporary = e.IsTemporary };
         }
 
+        _audience.RequireChoice();
         List<string> warnings = [.. _newerValues.Warnings];
         if (!MayMark) warnings.Add($"The letters stay open, so a second run sends them again. {editor.Denial}");
-        string consequences = options.OnlyFailedGroup ? ConsequencesForGroup : Consequences;
-        return _tally.Finish(consequences, warnings, options.DismissesRefused).RequireSome();
+        return _tally.Finish(_audience.Consequences, warnings, options.DismissesRefused).RequireSome();
     }
 
     private async Task WalkAsync(int partition, long from, long end)
@@ -99,8 +102,6 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
             return half > 0 && await TryHandleAsync(walk, parcels[..half]) && await TryHandleAsync(walk, parcels[half..]);
         }
 
-        foreach (Parcel parcel in chosen.Where(parcel => options.OnlyFailedGroup && string.IsNullOrEmpty(parcel.Letter.Group)))
-            parcel.Refusal ??= "its headers name no group. Send it to all groups.";
         IEnumerable<Parcel> sendable = chosen.Where(parcel => parcel.Refusal is null);
         foreach (IEnumerable<Parcel> ofPartition in sendable.GroupBy(parcel => (parcel.Origin.Topic, parcel.Origin.Partition)))
             await SendAsync([.. ofPartition]);
@@ -132,9 +133,8 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
             return;
         }
 
-        await _newerValues.CheckAsync(parcels[0].Origin.Topic, parcels);
-        IEnumerable<Parcel> unsent = parcels.Where(parcel => parcel.Refusal is null && !_tally.HasSent(parcel));
-        Parcel[] due = [.. unsent.GroupBy(parcel => (parcel.Origin, parcel.Fingerprint), (_, same) => Join([.. same]))];
+        Parcel[] due = await ChooseDueAsync(parcels);
+        if (!isDry) _audience.RequireChoice(); // A dry run goes on, to name the groups of all topics.
         await editor.RenewAsync();
         try
         {
@@ -149,11 +149,25 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
         foreach (Parcel parcel in parcels) parcel.DropRecord();
     }
 
-    /// <summary>Returns the one parcel that is written for several letters about the same record.</summary>
-    private Parcel Join(Parcel[] same)
+    /// <summary>The parcels to write, each addressed to its groups. One stands for all letters about the same record.</summary>
+    private async Task<Parcel[]> ChooseDueAsync(Parcel[] parcels)
     {
-        same[0].AddressTo(options.OnlyFailedGroup ? [.. same.Select(parcel => parcel.Letter.Group!).Distinct()] : []);
-        return same[0];
+        if (parcels.All(parcel => parcel.Refusal is not null)) return []; // Their topic may not exist.
+        string topic = parcels[0].Origin.Topic;
+        if (!_settings.ContainsKey(topic)) _settings[topic] = await OriginSettings.ReadAsync(cluster, topic);
+        OriginSettings origin = _settings[topic];
+        _audience.RefuseThoseForAll(origin, parcels);
+        await _newerValues.CheckAsync(origin, parcels);
+        List<Parcel> due = [];
+        IEnumerable<Parcel> unsent = parcels.Where(parcel => parcel.Refusal is null && !_tally.HasSent(parcel));
+        foreach (IEnumerable<Parcel> same in unsent.GroupBy(parcel => (parcel.Origin, parcel.Fingerprint)))
+        {
+            Parcel first = same.First();
+            first.AddressTo(await _audience.ChooseGroupsAsync(origin, [.. same.Select(parcel => parcel.Letter)]));
+            due.Add(first);
+        }
+
+        return [.. due];
     }
 
     /// <summary>Marks the other letters about the sent records, if their groups get these records too.</summary>

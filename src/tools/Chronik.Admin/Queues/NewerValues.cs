@@ -1,5 +1,4 @@
 using Chronik.Client;
-using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 
@@ -15,23 +14,21 @@ internal sealed class NewerValues(KafkaCluster cluster, ResendOptions options, F
 {
     private const string Advice = "Dismiss the letter, or use `chronik dead-letter resend` with --overwrite.";
 
-    private readonly Dictionary<string, (bool IsCompacted, string Index)> _topicSettings = [];
     private LastValues? _scan; // Of one topic only, to bound the memory.
 
     /// <summary>One sentence for each topic that could not be checked.</summary>
-    public List<string> Warnings { get; } = [];
+    public SortedSet<string> Warnings { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Sets the <c>Refusal</c> of each parcel whose record must not be sent.</summary>
-    public async Task CheckAsync(string topic, IEnumerable<Parcel> parcels)
+    public async Task CheckAsync(OriginSettings origin, IEnumerable<Parcel> parcels)
     {
         List<Parcel> keyed = [.. parcels.Where(parcel => parcel.Refusal is null && parcel.Record.Key is not null)];
         if (keyed.Count == 0) return;
-        if (!_topicSettings.ContainsKey(topic)) _topicSettings[topic] = await ReadSettingsAsync(topic);
-        (bool isCompacted, string index) = _topicSettings[topic];
+        (string topic, bool isKnown, bool isCompacted, string index, _) = origin;
+        if (!isKnown)
+            Warnings.Add($"If {topic} is compacted or has a key index, this may replace newer values. Checking needs DescribeConfigs.");
         foreach (Parcel parcel in keyed.Where(parcel => index == "versions" && HasVersionHeader(parcel)))
             parcel.Refusal = $"{topic} takes each {VersionHeader.Name} of a key once. Dismiss the letter, or write a new version.";
-        foreach (Parcel parcel in keyed.Where(_ => isCompacted && options.OnlyFailedGroup))
-            parcel.Refusal ??= $"{topic} is compacted, so a group that skips this record may never get its key. It can go only to all.";
         keyed.RemoveAll(parcel => parcel.Refusal is not null);
         if (options.Overwrites || (!isCompacted && index == "off")) return;
         try
@@ -67,22 +64,5 @@ internal sealed class NewerValues(KafkaCluster cluster, ResendOptions options, F
         }
 
         return latest;
-    }
-
-    private async Task<(bool, string)> ReadSettingsAsync(string topic)
-    {
-        try
-        {
-            Dictionary<string, string?> settings = (await new SettingsOwner(ConfigResourceKind.Topic, topic).ReadAsync(cluster))
-                .ToDictionary(setting => setting.Name, setting => setting.Value);
-            return (
-                settings.GetValueOrDefault("cleanup.policy")?.Contains("compact", StringComparison.Ordinal) == true,
-                settings.GetValueOrDefault(TopicConfigs.KeyIndex) ?? "off");
-        }
-        catch (ClientException e) when (e.Error == KafkaError.TopicAuthorizationFailed)
-        {
-            Warnings.Add($"If {topic} is compacted or has a key index, this may replace newer values. Checking needs DescribeConfigs.");
-            return (false, "off");
-        }
     }
 }

@@ -7,8 +7,7 @@ namespace Chronik.Admin;
 /// Counts the dead letters that one command has sent back or refused. Remembers each sent record by its origin (topic, partition and
 /// offset) and its fingerprint (hashes of key and value), because several letters can be about one record.
 /// </summary>
-/// <param name="isByGroup">True if a sent record serves only the letters of the groups that it names.</param>
-internal sealed class ResendTally(bool isByGroup)
+internal sealed class ResendTally
 {
     private const int CausesMax = 10;
     private const int RecordsMax = 100_000;
@@ -65,6 +64,11 @@ internal sealed class ResendTally(bool isByGroup)
         return new(summary, consequences, warnings, [.. _causes, .. total, .. Problems]) { Targets = _targets };
     }
 
-    private Fingerprint? Find(DeadLetter letter) =>
-        letter.Origin is { } at && _sentRecords.TryGetValue((at, isByGroup ? letter.Group : null), out Fingerprint sent) ? sent : null;
+    /// <summary>A record that names groups serves only their letters. One that names no group serves all letters.</summary>
+    private Fingerprint? Find(DeadLetter letter)
+    {
+        if (letter.Origin is not { } at) return null;
+        bool isSent = _sentRecords.TryGetValue((at, letter.Group), out Fingerprint sent) || _sentRecords.TryGetValue((at, null), out sent);
+        return isSent ? sent : null;
+    }
 }

@@ -26,9 +26,10 @@ internal sealed class DeadLetterCommands(Runner run)
     private readonly Option<bool> _overwrite = new("--overwrite") { Description = "Send a record also if its key has a newer value" };
     private readonly Option<bool> _dismiss = new("--dismiss-refused") { Description = "Dismiss the letters that cannot be sent" };
     private readonly Option<bool> _dry = new("--dry-run") { Description = "Say what would happen, but change nothing" };
+    private readonly Option<bool> _allGroups = new("--all-groups") { Description = "Let every group read the record again" };
     private readonly Option<bool> _onlyFailed = new("--only-failed-group")
     {
-        Description = "Let Chronik's .NET workers of other groups skip the record. Other consumers still get it",
+        Description = "Accept that groups with other clients get the record, too. Chronik's readers in other groups skip it",
     };
 
     private readonly Option<string[]> _trust = new("--trust")
@@ -45,9 +46,12 @@ internal sealed class DeadLetterCommands(Runner run)
         };
         Command count = new("count", "Counts the open letters in a topic, by group") { _topic, _group, _place.Partition, _from };
         Command resend = new(
-            "resend", $"Sends the records of letters back to their partitions. {LetterResend.Consequences} {_onlyFailed.Name} limits that")
+            "resend",
+            "Sends the records of letters back to the groups that have failed with them. "
+            + $"If another group may get one, too, you must choose {_onlyFailed.Name} or {_allGroups.Name}")
         {
-            _topic, _place.Partition, _place.Offset, _all, _from, _group, _onlyFailed, _again, _overwrite, _dismiss, _trust, _dry, run.Yes,
+            _topic, _place.Partition, _place.Offset, _all, _from, _group, _onlyFailed, _allGroups, _again, _overwrite, _dismiss, _trust,
+            _dry, run.Yes,
         };
         Command dismiss = new("dismiss", "Marks letters as handled, without sending them")
         {
@@ -121,6 +125,7 @@ internal sealed class DeadLetterCommands(Runner run)
         ResendOptions options = new(session.Get(_trust) ?? [], session.Get(_overwrite), session.Get(_dismiss))
         {
             OnlyFailedGroup = session.Get(_onlyFailed),
+            AllGroups = session.Get(_allGroups),
         };
         return HandleAsync(session, new Wording("Send", "Would send", "Sent"), (choice, isDry) =>
             LetterResend.RunAsync(session.Cluster, choice with { IncludesHandled = session.Get(_again) }, options, isDry));

@@ -18,20 +18,21 @@ internal static class LettersApi
 
     private static readonly ApiParameter Group = new("group", "string", "Only the letters of this group");
     private static readonly ApiParameter Again = new("again", "boolean", "true: also send letters that are handled");
+    private static readonly ApiParameter AllGroups = new("all-groups", "boolean", "true: every group reads the record again");
     private static readonly ApiParameter Ends = new("ends", "string", "The ends of a list, with commas: leaves out later letters");
 
     private static readonly ApiParameter OnlyFailed =
-        new("only-failed-group", "boolean", "true: Chronik's .NET workers of other groups skip the record");
+        new("only-failed-group", "boolean", "true: accept that groups with other clients get the record, too");
 
     public static ApiRoute[] Routes() =>
     [
         ApiRoute.Get(KafkaClients, AllPath, "The newest open dead letters in a topic, and their numbers by group",
             ApiJson.Default.LetterList, ListAsync, QueuesApi.Limit, Group,
             new("handled", "boolean", "true: also letters that were sent back or dismissed"), new("filter", "string", RecordFilter.Forms)),
-        ApiRoute.Change(KafkaClients, "POST", $"{AllPath}/resend", "Send the records of all open dead letters back to their partitions",
-            async call => await ResendAsync(call, await ChooseAllAsync(call)), Group, Ends, Again, OnlyFailed),
-        ApiRoute.Change(KafkaClients, "POST", $"{OnePath}/resend", "Send the record of one dead letter back to its partition",
-            call => ResendAsync(call, ChooseOne(call)), Again, OnlyFailed),
+        ApiRoute.Change(KafkaClients, "POST", $"{AllPath}/resend", "Send the records of all open dead letters back to their groups",
+            async call => await ResendAsync(call, await ChooseAllAsync(call)), Group, Ends, Again, OnlyFailed, AllGroups),
+        ApiRoute.Change(KafkaClients, "POST", $"{OnePath}/resend", "Send the record of one dead letter back to its group",
+            call => ResendAsync(call, ChooseOne(call)), Again, OnlyFailed, AllGroups),
         ApiRoute.Change(KafkaClients, "POST", $"{AllPath}/dismiss", "Mark all open dead letters as handled, without sending them",
             async call => await DismissAsync(call, await ChooseAllAsync(call)), Group, Ends),
         ApiRoute.Change(KafkaClients, "POST", $"{OnePath}/dismiss", "Mark one dead letter as handled, without sending it",
@@ -68,7 +69,7 @@ internal static class LettersApi
     private static async Task<Change> ResendAsync(ApiCall call, LetterChoice choice)
     {
         choice = choice with { IncludesHandled = call.Flag("again") };
-        ResendOptions options = new(Trusted: []) { OnlyFailedGroup = call.Flag(OnlyFailed.Name) };
+        ResendOptions options = new(Trusted: []) { OnlyFailedGroup = call.Flag(OnlyFailed.Name), AllGroups = call.Flag(AllGroups.Name) };
         using IDisposable searchPermit = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
         LetterOutcome plan = await LetterResend.RunAsync(call.Cluster, choice, options, isDry: true);
 
@@ -96,6 +97,7 @@ internal static class LettersApi
         if (choice.Group is { } group) options.Add($"--group={group}");
         if (choice.IncludesHandled) options.Add("--again");
         if (call.Flag(OnlyFailed.Name)) options.Add("--only-failed-group");
+        if (call.Flag(AllGroups.Name)) options.Add("--all-groups");
         string summary = outcome.Summary is null ? choice.NoneOpen : $"{verb} {outcome.Summary}.";
         return new Change(summary, call.CommandAbout(["dead-letter", command], choice.Topic, options))
         {

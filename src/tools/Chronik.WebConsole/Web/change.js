@@ -17,8 +17,9 @@ export const valuesOf = form => Object.fromEntries(new FormData(form));
  * - verb is the text of the button that makes the change.
  * - confirm is a name that the user must type first, for changes that destroy data.
  * - details(plan) shows more of what will happen.
+ * - variants(plan, error) lists other forms of the change, each as a button's text and the values for requestOf.
  */
-export function ChangeDialog({ title, verb, dismiss = 'Cancel', requestOf, confirm, details, onDone, onClose, children }) {
+export function ChangeDialog({ title, verb, dismiss = 'Cancel', requestOf, confirm, details, variants, onDone, onClose, children }) {
   const [plan, setPlan] = useState(null);
   const [error, setError] = useState(null);
   const [isBusy, setBusy] = useState(false);
@@ -33,10 +34,11 @@ export function ChangeDialog({ title, verb, dismiss = 'Cancel', requestOf, confi
     try { await work(event); } catch (failure) { setError(failure); }
     setBusy(false);
   };
-  const review = attempt(async event => {
-    const asked = requestOf(event ? valuesOf(event.target) : {});
+  const propose = async values => {
+    const asked = requestOf(values);
     setPlan({ asked, ...await ask({ ...asked, params: { ...asked.params, 'dry-run': true } }) });
-  });
+  };
+  const review = attempt(event => propose(event ? valuesOf(event.target) : {}));
   const apply = attempt(async () => {
     const { secret } = plan.asked;
     const done = await ask(secret ? { ...plan.asked, body: { ...plan.asked.body, ...secret } } : plan.asked);
@@ -51,6 +53,8 @@ export function ChangeDialog({ title, verb, dismiss = 'Cancel', requestOf, confi
   }, [plan]);
 
   const cancel = html`<button type="button" onClick=${onClose}>${dismiss}</button>`;
+  const others = variants?.(plan, error).map(([text, values]) => html`
+    <button type="button" onClick=${attempt(() => propose(values))}>${text}</button>`);
   return html`
     <${Dialog} title=${title} onClose=${onClose}>
       <div ref=${steps} aria-busy=${isBusy}>
@@ -61,7 +65,7 @@ export function ChangeDialog({ title, verb, dismiss = 'Cancel', requestOf, confi
             <div class="actions">${cancel}<button type="submit" class="primary">Review</button></div>
           </form>`}
         ${!children && !plan && (error
-          ? html`<${Problem} error=${error} /><div class="actions">${cancel}</div>` : html`<p class="loading">Checking…</p>`)}
+          ? html`<${Problem} error=${error} /><div class="actions">${cancel}${others}</div>` : html`<p class="loading">Checking…</p>`)}
         ${plan && html`
           <form onSubmit=${apply}>
             <div id="plan">
@@ -77,6 +81,7 @@ export function ChangeDialog({ title, verb, dismiss = 'Cancel', requestOf, confi
             <${Problem} error=${error} />
             <div class="actions">
               ${children ? html`<button type="button" onClick=${() => { setPlan(null); setError(null); }}>Back</button>` : cancel}
+              ${others}
               <button type="submit" class=${confirm ? 'danger' : 'primary'} aria-describedby="plan"
                 disabled=${confirm && typed !== confirm}>
                 ${isBusy ? 'Working…' : verb}

@@ -21,6 +21,15 @@ import { placeOfRow, recordAnchor, rowButton } from './queues.js';
 const sendBack = { title: 'Send back', verb: 'Send', route: 'resend', done: 'Sent back.' };
 const dismiss = { title: 'Dismiss without sending', verb: 'Dismiss', route: 'dismiss', done: 'Dismissed.' };
 
+/**
+ * The broker answers with status 409 if a group that has not failed may get a record. The user must then choose who gets it.
+ * @type {(plan: {asked: {params: Record<string, unknown>}} | null, error: {status?: number} | null) => unknown[]}
+ */
+const groupChoices = (plan, error) => [
+  error?.status === 409 && ['Only for the failed group', { 'only-failed-group': true }],
+  !plan?.asked.params['all-groups'] && ['For all groups', { 'all-groups': true }],
+].filter(Boolean);
+
 /** @type {(row: LetterRow, choose: (chosen: Chosen) => void) => unknown} */
 const letterButtons = ({ letter: { origin, isHandled }, record }, choose) => html`
   <div class="actions">
@@ -95,10 +104,9 @@ export function DeadLetters({ topic, params }) {
 
   /** @param {Action} action */
   const chooseAll = action => choose({ action, below: '', params: { group, ends: answer.data.ends.join() } });
-  /** @param {Chosen} one */
-  const requestOf = one => ({
-    method: 'POST', path: `${path}${one.below}/${one.action.route}`, body: {},
-    params: { ...one.params, 'only-failed-group': one.action === sendBack && !!params.failed },
+  /** @type {(one: Chosen, groups: object) => object} */
+  const requestOf = (one, groups) => ({
+    method: 'POST', path: `${path}${one.below}/${one.action.route}`, body: {}, params: { ...one.params, ...groups },
   });
   /** @param {{warnings: string[]}} change Its first warning is the same for each run. The others say what went wrong in this one. */
   const finish = ({ warnings: [, ...problems] }) => {
@@ -111,7 +119,6 @@ export function DeadLetters({ topic, params }) {
       <${Filter} value=${filter} label="Search the letters" />
       <${GroupChoice} counts=${counts} more=${open?.isPartial ? '+' : ''} group=${group} />
       <${Switch} name="handled" params=${params}>Handled letters, too<//>
-      <${Switch} name="failed" params=${params}>Only for the failed group<//>
     </div>
     ${[open?.doubt, ...refusals].filter(Boolean).map(text => html`<p class="notice warn">${text}</p>`)}
     <${Loaded} of=${answer}>${(/** @type {LetterList} */ list) => html`
@@ -128,5 +135,6 @@ export function DeadLetters({ topic, params }) {
     <//>
     ${chosen && html`
       <${ChangeDialog} title=${chosen.action.title} verb=${chosen.action.verb} onDone=${finish} onClose=${() => choose(null)}
-        requestOf=${() => requestOf(chosen)} />`}`;
+        variants=${chosen.action === sendBack ? groupChoices : undefined}
+        requestOf=${(/** @type {object} */ groups) => requestOf(chosen, groups)} />`}`;
 }
