@@ -19,6 +19,7 @@ internal sealed class SystemTimerScheduler(Config scheduler, ILoggingAdapter log
 {
     private static readonly TimeSpan Longest = TimeSpan.FromDays(49); // The longest time that a timer supports.
 
+    private readonly HashSet<Entry> _owed = []; // Lock this set to use it, or to set _isDisposed.
     private volatile bool _isDisposed;
 
     public override TimeSpan MonotonicClock => Stopwatch.GetElapsedTime(0);
@@ -27,7 +28,21 @@ internal sealed class SystemTimerScheduler(Config scheduler, ILoggingAdapter log
 
     protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
 
-    public void Dispose() => _isDisposed = true;
+    /// <summary>
+    /// Runs the waiting actions that are owed: those that run once, and that nobody can cancel. Akka ends a dispatcher's threads with such
+    /// an action. Messages and all other actions are dropped, because their actors have stopped.
+    /// </summary>
+    public void Dispose()
+    {
+        Entry[] owed;
+        lock (_owed)
+        {
+            _isDisposed = true;
+            owed = [.. _owed];
+        }
+
+        foreach (Entry entry in owed) entry.Run();
+    }
 
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
@@ -38,10 +53,10 @@ internal sealed class SystemTimerScheduler(Config scheduler, ILoggingAdapter log
         Schedule(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
 
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable? cancelable) =>
-        Schedule(delay, Timeout.InfiniteTimeSpan, action, cancelable);
+        ScheduleAction(delay, action, cancelable);
 
     protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable? cancelable) =>
-        Schedule(delay, Timeout.InfiniteTimeSpan, action.Run, cancelable);
+        ScheduleAction(delay, action.Run, cancelable);
 
     protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable? cancelable) =>
         Schedule(initialDelay, interval, action, cancelable);
@@ -50,11 +65,24 @@ internal sealed class SystemTimerScheduler(Config scheduler, ILoggingAdapter log
         TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable? cancelable) =>
         Schedule(initialDelay, interval, action.Run, cancelable);
 
-    private void Schedule(TimeSpan delay, TimeSpan interval, Action action, ICancelable? cancelable)
+    private void ScheduleAction(TimeSpan delay, Action action, ICancelable? cancelable)
+    {
+        lock (_owed) Schedule(delay, Timeout.InfiniteTimeSpan, action, cancelable, isOwed: cancelable is null);
+    }
+
+    private void Schedule(TimeSpan delay, TimeSpan interval, Action action, ICancelable? cancelable, bool isOwed = false)
     {
         if (_isDisposed) throw new SchedulerException("The scheduler has been shut down.");
         if (cancelable is { IsCancellationRequested: true }) return;
-        new Entry(this, action, interval).Start(delay, cancelable?.Token ?? default);
+        Entry entry = new(this, action, interval) { IsOwed = isOwed };
+        if (isOwed) _owed.Add(entry);
+        entry.Start(delay, cancelable?.Token ?? default);
+    }
+
+    /// <summary>True for the first caller: the entry's timer, or <see cref="Dispose"/>.</summary>
+    private bool TakeOwed(Entry entry)
+    {
+        lock (_owed) return _owed.Remove(entry);
     }
 
     private sealed class Entry
@@ -73,23 +101,21 @@ internal sealed class SystemTimerScheduler(Config scheduler, ILoggingAdapter log
             _timer = new Timer(static entry => ((Entry)entry!).Run(), this, Timeout.Infinite, Timeout.Infinite);
         }
 
+        public bool IsOwed { get; init; }
+
         public void Start(TimeSpan delay, CancellationToken cancellation)
         {
             _cancellation = cancellation.UnsafeRegister(static entry => ((Entry)entry!)._timer.Dispose(), this);
             _timer.Change(RoundUp(delay), _interval == Timeout.InfiniteTimeSpan ? _interval : RoundUp(_interval));
         }
 
-        /// <summary>Rounds up, because timers count whole milliseconds.</summary>
-        private static TimeSpan RoundUp(TimeSpan time) =>
-            time < Longest ? TimeSpan.FromMilliseconds(Math.Ceiling(time.TotalMilliseconds)) : Longest;
-
-        private void Run()
+        public void Run()
         {
             if (_scheduler._isDisposed || _interval == Timeout.InfiniteTimeSpan)
             {
                 _timer.Dispose();
                 _cancellation.Unregister();
-                if (_scheduler._isDisposed) return;
+                if (IsOwed ? !_scheduler.TakeOwed(this) : _scheduler._isDisposed) return;
             }
 
             bool repeatsInWholeSeconds = _interval > TimeSpan.Zero && _interval < Longest && _interval.Ticks % TimeSpan.TicksPerSecond == 0;
@@ -108,5 +134,9 @@ internal sealed class SystemTimerScheduler(Config scheduler, ILoggingAdapter log
                 _scheduler.Log.Error(e, "a scheduled action failed");
             }
         }
+
+        /// <summary>Rounds up, because timers count whole milliseconds.</summary>
+        private static TimeSpan RoundUp(TimeSpan time) =>
+            time < Longest ? TimeSpan.FromMilliseconds(Math.Ceiling(time.TotalMilliseconds)) : Longest;
     }
 }

@@ -1,4 +1,6 @@
 using Akka.Actor;
+using Akka.Configuration;
+using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
 using Xunit;
 
@@ -23,6 +25,19 @@ public sealed class ReplacedPartsTests() : ActorTest(ChronikNode.DefaultConfig()
     }
 
     [Fact]
+    public async Task A_stopped_system_ends_the_thread_of_a_dispatcher()
+    {
+        Config patient = ConfigurationFactory.ParseString($"{SnapshotActor.Dispatcher}.shutdown-timeout = 3600 s");
+        ActorSystem system = ActorSystem.Create("stopping", patient.WithFallback(ChronikNode.DefaultConfig()));
+        IActorRef actor = system.ActorOf(Props.Create(() => new ThreadReporter()).WithDispatcher(SnapshotActor.Dispatcher));
+        Thread thread = await actor.Ask<Thread>("where?", Eventually.Timeout);
+
+        await system.Terminate();
+
+        await Eventually.TrueAsync(() => !thread.IsAlive);
+    }
+
+    [Fact]
     public void A_message_without_a_serializer_is_refused()
     {
         NotSupportedException refusal = Assert.Throws<NotSupportedException>(() => Sys.Serialization.Serialize(new Version(1, 0)));
@@ -38,14 +53,14 @@ public sealed class ReplacedPartsTests() : ActorTest(ChronikNode.DefaultConfig()
         // An actor that still ends its last run takes the next message in that run.
         await Eventually.TrueAsync(async () =>
         {
-            int teller = Environment.CurrentManagedThreadId;
+            Thread teller = Thread.CurrentThread;
             SameThreadExecutor.Run(actor, receiver => receiver.Tell("where?", TestActor));
-            return await ExpectMsgAsync<int>() == teller;
+            return await ExpectMsgAsync<Thread>() == teller;
         });
     }
 
     private sealed class ThreadReporter : UntypedActor
     {
-        protected override void OnReceive(object message) => Sender.Tell(Environment.CurrentManagedThreadId);
+        protected override void OnReceive(object message) => Sender.Tell(Thread.CurrentThread);
     }
 }
