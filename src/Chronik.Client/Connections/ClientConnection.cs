@@ -33,6 +33,7 @@ internal sealed class ClientConnection(
     private Deadline _pauseEnd;
     private bool _hasWarned;
     private volatile Task<ApiVersionsResponse>? _greeting;
+    private Task<bool>? _isChronik;
 
     public string Address => address;
 
@@ -78,10 +79,11 @@ internal sealed class ClientConnection(
     public async ValueTask<bool> ServesAsync(ApiKey api, RequestVersions version) =>
         version.HighestOf(Find(await GreetAsync(), api)) is not null;
 
-    /// <summary>The version that a request to an API of Kafka gets. A broker closes the connection at one that it does not know.</summary>
+    /// <summary>The version that a request gets. A broker closes the connection at an API or a version that it does not know.</summary>
     /// <exception cref="MissingApiException">The broker serves none of these versions.</exception>
     public async ValueTask<short> ChooseAsync(ApiKey api, RequestVersions version)
     {
+        if (api >= FirstOwnApi) return await IsChronikAsync() ? version.Newest : throw new MissingApiException(Address, api);
         ApiVersionsResponse.ApiVersion? served = Find(await GreetAsync(), api);
         return version.HighestOf(served) ?? throw new MissingApiException(Address, api, version, served);
     }
@@ -95,11 +97,10 @@ internal sealed class ClientConnection(
     public Task<TResponse> AskAsync<TResponse>(IRequestMessage<TResponse> request, RequestVersions version, TimeSpan? patience = null)
         where TResponse : IResponseMessage
     {
-        bool isNegotiated = request.ApiKey < FirstOwnApi;
-
-        // The request takes its turn at once, behind the greeting, so that requests which wait for the greeting keep their order.
-        if (isNegotiated) _ = GreetAsync(patience);
-        return ExchangeAsync(request, new Turn { Versions = isNegotiated ? version : null, Version = version.Newest }, patience);
+        // The request takes its turn at once, behind the questions that choose its version, so that waiting requests keep their order.
+        _ = GreetAsync(patience);
+        if (request.ApiKey >= FirstOwnApi) _ = IsChronikAsync(patience);
+        return ExchangeAsync(request, new Turn { Versions = version }, patience);
     }
 
     /// <summary>Closes the connection, unless it is shared.</summary>
@@ -124,6 +125,11 @@ internal sealed class ClientConnection(
         foreach (ApiVersionsResponse.ApiVersion one in served.ApiKeys)
             if (one.ApiKey == (short)api) return one;
         return null;
+    }
+
+    private Task<bool> IsChronikAsync(TimeSpan? patience = null)
+    {
+        lock (_greetingLock) return _isChronik ??= ClusterLevel.IsChronikAsync(this, patience);
     }
 
     private async Task<ApiVersionsResponse> AskForVersionsAsync(TimeSpan? patience)

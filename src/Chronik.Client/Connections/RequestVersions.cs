@@ -36,6 +36,11 @@ internal sealed class MissingApiException : ClientException
         : base($"{address} lacks a request: Chronik needs {api} in {needed}, and the broker has {TextOf(served)}.") =>
         Error = KafkaError.UnsupportedVersion;
 
+    /// <param name="own">An API that only Chronik has.</param>
+    public MissingApiException(string address, ApiKey own)
+        : base($"{(own is ApiKey.ReadKey or ApiKey.ReadKeys ? "A read by key" : $"The request {own}")} needs Chronik, "
+            + $"but {address} is another kind of Kafka broker.") => Error = KafkaError.UnsupportedVersion;
+
     private static string TextOf(ApiVersionsResponse.ApiVersion? served) =>
         served is null ? "none" : new RequestVersions(served.MinVersion, served.MaxVersion).ToString();
 }

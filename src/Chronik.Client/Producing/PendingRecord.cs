@@ -51,10 +51,10 @@ internal abstract class PendingRecord
         const string Target = TopicSettings.ScheduleTarget;
         if (Schedule is not null && topic.HasScheduleTarget is null) return Unreadable(Target, "Scheduled records");
         if (Schedule is not null && topic.HasScheduleTarget == false)
-            return $"{topic.Name} has no setting {Target}, so the record would be delivered at once. Write to a topic that has it.";
+            return $"{topic.Name} has no setting {Target}, so the record would be delivered at once. Write to a Chronik topic that has it.";
         if (ExpectedVersion is not null && topic.HasVersions is null) return Unreadable("key.index", "Writes with a version");
         if (ExpectedVersion is not null && topic.HasVersions == false)
-            return $"{topic.Name} lacks key.index=versions, so no version would be checked. Only a new topic can get that setting.";
+            return $"{topic.Name} lacks key.index=versions, so no version would be checked. Only a new Chronik topic can get that setting.";
         if (Partition < 0 || Partition >= topic.PartitionCount)
             return $"{topic.Name} has the partitions 0 to {topic.PartitionCount - 1}, and no partition {Partition}.";
         return null;

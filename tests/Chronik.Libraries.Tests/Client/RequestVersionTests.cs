@@ -49,7 +49,25 @@ public sealed class RequestVersionTests(BrokerFixture broker) : IClassFixture<Br
 
         await Task.WhenAll(first, own, last);
         await Assert.ThrowsAsync<MissingApiException>(() => refused);
-        Assert.Equal([(ApiKey.ApiVersions, 0), (ApiKey.Metadata, 4), (ApiKey.Import, 0), (ApiKey.Metadata, 5)], dialer.Sent);
+        Assert.Equal(
+            [(ApiKey.ApiVersions, 0), (ApiKey.Metadata, 4), (ApiKey.ApiVersions, 3), (ApiKey.Import, 0), (ApiKey.Metadata, 5)],
+            dialer.Sent);
+    }
+
+    [Fact]
+    public async Task Another_kind_of_broker_is_asked_once_and_gets_none_of_our_own_requests()
+    {
+        await broker.Broker.CreateTopicAsync("unindexed");
+        OlderDialer dialer = new(broker.Broker.BootstrapServers, new() { [ApiKey.ApiVersions] = 2 }); // Features come with version 3.
+        using KafkaCluster cluster = new(dialer, Eventually.Timeout, CancellationToken.None) { RetriesFromStart = true };
+        KeyReader reader = new(cluster, "unindexed");
+
+        MissingApiException failure = await Assert.ThrowsAsync<MissingApiException>(() => reader.LastAsync("tea"u8.ToArray()));
+        await Assert.ThrowsAsync<MissingApiException>(() => reader.HistoryAsync("tea"u8.ToArray()).FirstAsync().AsTask());
+
+        Assert.StartsWith("A read by key needs Chronik", failure.Message, StringComparison.Ordinal);
+        Assert.False(failure.IsRetriable());
+        Assert.Equal([(ApiKey.ApiVersions, 2)], dialer.Sent.Where(one => one is not ((ApiKey.Metadata, _) or (ApiKey.ApiVersions, 0))));
     }
 
     [Fact]

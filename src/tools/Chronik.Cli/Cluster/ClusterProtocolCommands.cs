@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Chronik.Admin;
-using Chronik.Client;
 
 namespace Chronik.Cli;
 
@@ -18,7 +17,7 @@ internal static class ClusterProtocolCommands
         {
             short? level = session.Get(wanted) is { } text ? (short)WholeNumbers.Read(text, "a level", short.MaxValue) : null;
             if (level is null && session.Get(dry)) throw new CommandException("--dry-run needs the new level", ExitCodes.Usage);
-            ClusterLevel now = await ClusterLevel.ReadAsync(session.Cluster);
+            LevelDetails now = await LevelDetails.ReadAsync(session.Cluster);
             // A dry run always comes first, so that the user is not asked to confirm an impossible level.
             if (level is not null) await now.RaiseAsync(session.Cluster, level.Value, isDry: true);
             if (session.Get(dry))
@@ -34,7 +33,7 @@ internal static class ClusterProtocolCommands
                 now = now with { Level = level.Value };
             }
 
-            session.PrintResult(now, OperatorJson.Default.ClusterLevel, shown =>
+            session.PrintResult(now, OperatorJson.Default.LevelDetails, shown =>
             {
                 Table table = new("FEATURE", "LEVEL", "POSSIBLE");
                 table.Add(shown.Feature, $"{shown.Level}", $"{shown.Newest}");

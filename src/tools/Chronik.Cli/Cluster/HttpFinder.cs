@@ -15,7 +15,8 @@ internal static class HttpFinder
     {
         using KafkaCluster cluster = new(dialer, Timeout, stop);
         ClientConnection broker = await cluster.AnyBrokerAsync();
-        await RequireChronikAsync(broker);
+        if (!await ClusterLevel.IsChronikAsync(broker))
+            throw new CommandException($"this command needs Chronik, but {broker.Address} is another kind of Kafka broker");
         Uri listener = await HttpPortQuestion.AskAsync(broker)
             ?? throw new CommandException($"{broker.Address} does not tell its HTTP port; name it with --http HOST:PORT");
         string? id = (await cluster.MetadataAsync([])).ClusterId;
@@ -35,12 +36,6 @@ internal static class HttpFinder
                 $"{e.Message}. The broker at {broker.Address} has chronik.http = {listener.Authority}. "
                 + "Run the command where that is reachable, or name another address with --http.");
         }
-    }
-
-    public static async Task RequireChronikAsync(ClientConnection broker)
-    {
-        if (!await ClusterLevel.IsChronikAsync(broker))
-            throw new CommandException($"this command needs Chronik, but {broker.Address} is another kind of Kafka broker");
     }
 
     /// <summary>The host is the one that the user has named, never one from an answer: the request carries the password.</summary>

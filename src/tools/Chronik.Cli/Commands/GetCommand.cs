@@ -35,7 +35,6 @@ internal sealed class GetCommand(Runner run)
         using Progress progress = new(session.Terminal, isWanted: !session.Terminal.IsOutputRead);
         using SchemaLookup schemas = new(session, _registry);
         RecordOutput output = _print.OutputOf(session, schemas, progress, hasTopics: false, long.MaxValue);
-        await HttpFinder.RequireChronikAsync(await session.Cluster.AnyBrokerAsync());
         KeyReader reader = new(session.Cluster, topic);
         bool isHistory = session.Get(_history) || session.Get(_from) is not null;
         IAsyncEnumerable<KeyPage> pages = isHistory

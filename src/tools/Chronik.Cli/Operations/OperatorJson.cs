@@ -1,13 +1,12 @@
 using System.Text.Json.Serialization;
 using Chronik.Admin;
-using Chronik.Client;
 using Chronik.Model;
 
 namespace Chronik.Cli;
 
 /// <summary>The output of the operator's commands with --json.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
-[JsonSerializable(typeof(ClusterLevel))]
+[JsonSerializable(typeof(LevelDetails))]
 [JsonSerializable(typeof(QuorumDetails))]
 [JsonSerializable(typeof(IReadOnlyList<PartitionMove>))]
 [JsonSerializable(typeof(IReadOnlyList<TopicPartition>))]
