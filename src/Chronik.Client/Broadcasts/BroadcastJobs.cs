@@ -6,8 +6,10 @@ namespace Chronik.Client;
 
 /// <summary>Gives the records of a broadcast to its handler, and tries again after a failure. Only one call may run at a time.</summary>
 /// <param name="read">Deserializes a record for an attempt, and returns the call of the handler.</param>
+/// <param name="unread">Null if the handler keeps no state, so that a skipped record leaves nothing wrong.</param>
 internal sealed class BroadcastJobs(
-    string topic, Func<ReadRecord, int, Func<CancellationToken, Task>> read, Traces traces, ClientTelemetry telemetry, ILogger log)
+    string topic, Func<ReadRecord, int, Func<CancellationToken, Task>> read, UnreadKeys? unread, Traces traces, ClientTelemetry telemetry,
+    ILogger log)
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LongJob = TimeSpan.FromMinutes(1);
@@ -16,12 +18,13 @@ internal sealed class BroadcastJobs(
     private readonly SiblingLog _siblings = new("broadcast", topic, log.Inform);
     private volatile ReadRecord? _running;
     private volatile string? _whyRetrying;
-    private volatile string? _whyIncomplete;
     private long _began;
     private long _unreadableCount;
 
-    /// <summary>Null while records get handled, and none was unreadable. Thread-safe.</summary>
-    public string? Problem => _whyRetrying ?? WhyHeldUp() ?? _whyIncomplete;
+    /// <summary>Null while records get handled, and the handler lacks none. Thread-safe.</summary>
+    public string? Problem => _whyRetrying ?? WhyHeldUp() ?? WhyIncomplete;
+
+    public string? WhyIncomplete => unread?.Problem;
 
     /// <summary>Returns when the record is handled or skipped.</summary>
     public async ValueTask HandleAsync(ReadRecord record, CancellationToken stop, CancellationToken abort)
@@ -63,17 +66,26 @@ internal sealed class BroadcastJobs(
         _running = null;
         Traces.EndSpan(span, failure is null ? null : SpanError.Of(failure));
         telemetry.OnJobEnded(topic, group: null, _began, failure);
-        if (failure is RejectRecordException) log.LogWarning("The broadcast skips {Record}: {Cause}", NameOf(record), failure.Message);
-        else if (failure is not null && handle is null) OnUnreadable(record, failure);
-        else return failure;
+        if (failure is not (null or RejectRecordException))
+        {
+            if (handle is not null || ValueFormat.MayBeTemporary(failure)) return failure;
+            OnUnreadable(record, failure);
+            return null;
+        }
+
+        if (failure is not null) log.LogWarning("The broadcast skips {Record}: {Cause}", NameOf(record), failure.Message);
+        if (failure is not null || handle is not null) unread?.Remove(record); // A sibling replaces no value of this type.
         return null;
     }
 
-    // Each start reads the topic again. If such a record blocked, one wrong sender would keep all instances from starting.
+    // If such a record blocked, the broadcast could never reach the record that replaces it.
     private void OnUnreadable(ReadRecord record, Exception failure)
     {
-        _whyIncomplete = $"unreadable records are skipped, {++_unreadableCount} so far. The last is {NameOf(record)}: {failure.Message}";
-        if (_unreadableLines.Allows()) log.LogError(failure, "The broadcast is incomplete: {Problem}", _whyIncomplete);
+        string problem = $"{NameOf(record)} cannot be read: {failure.Message}";
+        unread?.Add(record, problem);
+        _unreadableCount++;
+        if (_unreadableLines.Allows())
+            log.LogError(failure, "The broadcast has skipped unreadable records, {Count} so far: {Problem}", _unreadableCount, problem);
     }
 
     private string? WhyHeldUp() => _running is { } record && Stopwatch.GetElapsedTime(Volatile.Read(ref _began)) > LongJob

@@ -1,11 +1,13 @@
 namespace Chronik.Client;
 
 /// <summary>How far a broadcast has handled each partition. Takes records out of fetches, and notices lost ones.</summary>
-internal sealed class BroadcastPositions(string topic, Action<string> warn)
+internal sealed class BroadcastPositions(string topic, bool keepsState, Action<string> warn)
 {
     // A small answer may be huge once it is decompressed.
     private const int PageBytes = 4 << 20;
     private const int BytesOfObject = 100;
+
+    private readonly HashSet<int> _begun = []; // The partitions from which the handler has got a record.
 
     /// <summary>The next offset, by partition.</summary>
     public Dictionary<int, long> Offsets { get; } = [];
@@ -19,7 +21,7 @@ internal sealed class BroadcastPositions(string topic, Action<string> warn)
     }
 
     /// <summary>The records of an answer. The position moves behind them once the caller has taken all.</summary>
-    /// <exception cref="ClientException">The log has lost records that were handled.</exception>
+    /// <exception cref="ClientException">The log has lost handled records, or those that may have replaced them.</exception>
     public IEnumerable<ReadRecord> Read(FetchedPartition answer)
     {
         CheckForLoss(answer);
@@ -28,6 +30,7 @@ internal sealed class BroadcastPositions(string topic, Action<string> warn)
         for (bool hasMore = true; hasMore; page.Clear())
         {
             next = FillPage(answer with { From = next }, page, out hasMore);
+            if (page.Count > 0) _begun.Add(answer.Partition);
             foreach (ReadRecord record in page) yield return record;
         }
 
@@ -70,7 +73,9 @@ internal sealed class BroadcastPositions(string topic, Action<string> warn)
         }
 
         if (answer.EpochEnd is not null) Epochs.Remove(answer.Partition); // Nothing is lost, but the leader does not know that epoch.
-        if (answer.RestartAt is { } start)
-            warn($"{topic}-{answer.Partition}: offsets {answer.From} to {start - 1} were deleted before the broadcast could read them");
+        if (answer.RestartAt is not { } start) return;
+        string gap = $"{topic}-{answer.Partition}: offsets {answer.From} to {start - 1} were deleted before the broadcast could read them";
+        if (keepsState && _begun.Contains(answer.Partition)) throw new ClientException($"{gap}. {BroadcastReader.RestartAdvice}");
+        warn(gap);
     }
 }

@@ -6,7 +6,7 @@ namespace Chronik.Client;
 /// <summary>Reads all committed records of a topic, without a group.</summary>
 internal sealed class BroadcastReader : IWorker
 {
-    public const string RestartAdvice = "The broadcast has handled records that no longer exist, so the application must start again.";
+    public const string RestartAdvice = "The broadcast's state no longer fits the topic, so the application must start again.";
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);
@@ -26,7 +26,7 @@ internal sealed class BroadcastReader : IWorker
     public BroadcastReader(ClientCluster cluster, string topic, bool fromEnd, BroadcastJobs jobs, ILogger log)
     {
         (_cluster, _topic, _fromEnd, _jobs, _log) = (cluster, topic, fromEnd, jobs, log);
-        _positions = new(topic, log.Warn);
+        _positions = new(topic, keepsState: !fromEnd, log.Warn);
         _catchUp = new(topic, _positions.Offsets);
     }
 
@@ -37,7 +37,7 @@ internal sealed class BroadcastReader : IWorker
         if (_whyUnread is { } unread) return new($"The broadcast of {_topic} cannot be read: {unread}", IsStopped: true);
         (string? behind, string? jobs) = (_whyBehind, _jobs.Problem);
         if (behind is not null) return new($"The broadcast of {_topic} is catching up: {jobs ?? behind}", IsStopped: true);
-        return jobs is null ? null : new($"The broadcast of {_topic}: {jobs}", IsStopped: false);
+        return jobs is null ? null : new($"The broadcast of {_topic}: {jobs}", IsStopped: !_fromEnd);
     }
 
     public async Task RunAsync(CancellationToken stop, CancellationToken abort)
@@ -119,14 +119,15 @@ internal sealed class BroadcastReader : IWorker
         bool isDue = _nextProgress.HasPassed;
         if (isDue) _nextProgress = Deadline.In(ProgressInterval);
         if (_whyBehind is null) return;
-        _whyBehind = $"at most {_catchUp.Left} records are left";
+        _whyBehind = _catchUp.Progress;
         if (isDue) _log.LogInformation("The broadcast of {Topic} is catching up: {Progress}", _topic, _whyBehind);
     }
 
-    private void OnCaughtUp()
+    private ChronikException? OnCaughtUp()
     {
         if (_whyBehind is not null) _log.LogInformation("The broadcast of {Topic} has caught up", _topic);
         _whyBehind = null;
+        return _jobs.WhyIncomplete is { } problem ? new($"The broadcast of {_topic}: {problem}") : null;
     }
 
     private void OnEnded(Exception cause)

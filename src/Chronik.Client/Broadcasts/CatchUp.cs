@@ -11,10 +11,14 @@ internal sealed class CatchUp(string topic, IReadOnlyDictionary<int, long> offse
     private TaskCompletionSource? _next = NewRound();
     private TaskCompletionSource? _current;
     private Dictionary<int, long>? _ends; // Null until the leaders have answered for the current round.
+    private int? _held; // A partition whose last answer has ended at an open transaction.
     private Exception? _failure;
 
+    public string Progress =>
+        $"at most {Left} records are left" + (_held is { } held ? $", and {topic}-{held} has an open transaction" : "");
+
     /// <summary>How many offsets are left in this round. Markers and removed records count, too.</summary>
-    public long Left => _ends?.Sum(end => Math.Max(0, end.Value - offsets.GetValueOrDefault(end.Key))) ?? 0;
+    private long Left => _ends?.Sum(end => Math.Max(0, end.Value - offsets.GetValueOrDefault(end.Key))) ?? 0;
 
     public Task WaitAsync()
     {
@@ -37,21 +41,24 @@ internal sealed class CatchUp(string topic, IReadOnlyDictionary<int, long> offse
     /// <summary>An end goes back if compaction removes the last records after a restore (docs/decisions/shown-batches.md).</summary>
     public async ValueTask CheckEndAsync(KafkaCluster connections, FetchedPartition answer)
     {
+        if (_held == answer.Partition) _held = null;
         if (_ends?.Find(answer.Partition) is not { } end || answer.StableEnd >= end || !answer.Bytes.IsEmpty) return;
 
         // The fetch alone proves nothing: it may be older than the round, or come from a leader that has just started.
         _ends[answer.Partition] = Math.Min(end, (await ListEndsAsync(connections, [answer.Partition]))[answer.Partition]);
+        if (answer.StableEnd < _ends[answer.Partition]) _held = answer.Partition;
     }
 
     /// <summary>Ends the round if it has reached its ends.</summary>
-    /// <param name="beforeCallers">Runs before the callers continue.</param>
-    public void EndIfReached(Action beforeCallers)
+    /// <param name="beforeCallers">Runs before the callers continue. Returns their failure, or null.</param>
+    public void EndIfReached(Func<Exception?> beforeCallers)
     {
         if (_ends is null || Left > 0) return;
-        beforeCallers();
+        Exception? failure = beforeCallers();
         lock (_lock)
         {
-            _current!.TrySetResult();
+            if (failure is null) _current!.TrySetResult();
+            else Fail(_current, failure);
             (_current, _ends) = (null, null);
         }
     }
@@ -62,14 +69,19 @@ internal sealed class CatchUp(string topic, IReadOnlyDictionary<int, long> offse
         lock (_lock)
         {
             _failure = failure;
-            foreach (TaskCompletionSource? round in (TaskCompletionSource?[])[_current, _next])
-                if (round?.TrySetException(failure) == true) _ = round.Task.Exception; // A round may have no caller to observe it.
+            Fail(_current, failure);
+            Fail(_next, failure);
         }
+    }
+
+    private static void Fail(TaskCompletionSource? round, Exception failure)
+    {
+        if (round?.TrySetException(failure) == true) _ = round.Task.Exception; // A round may have no caller to observe it.
     }
 
     private static TaskCompletionSource NewRound() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // A running instance cannot read past an open transaction either, so a new one does not wait for its end.
+    // Committed records may lie behind an open transaction, so the ends include open ones.
     private Task<Dictionary<int, long>> ListEndsAsync(KafkaCluster connections, int[] partitions) =>
-        PartitionOffsets.ListAsync(connections, topic, partitions, PartitionOffsets.End, isCommitted: true);
+        PartitionOffsets.ListAsync(connections, topic, partitions, PartitionOffsets.End);
 }

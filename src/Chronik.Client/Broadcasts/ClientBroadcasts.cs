@@ -15,7 +15,7 @@ internal sealed class ClientBroadcasts(ClientCluster cluster, ClientValues value
     public BroadcastReader Add<T>(string topic, BroadcastOptions options, Func<Job<T>, CancellationToken, Task> handler)
     {
         values.Validate<T>();
-        BroadcastJobs jobs = new(topic, Read, cluster.TracesOf(topic), telemetry, log);
+        BroadcastJobs jobs = new(topic, Read, options.FromEnd ? null : new UnreadKeys(), cluster.TracesOf(topic), telemetry, log);
         BroadcastReader reader = new(cluster, topic, options.FromEnd, jobs, log);
         _topics[reader] = topic;
         return reader;

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Serialization;
 using Chronik.Cli.Tests;
 using Chronik.Hosting;
@@ -17,9 +18,10 @@ public sealed class BroadcastHandlerTests(BrokerFixture broker) : IClassFixture<
     public Task DisposeAsync() => Task.CompletedTask;
 
     [Theory]
-    [InlineData(true, HealthStatus.Unhealthy)]
-    [InlineData(false, HealthStatus.Degraded)]
-    public async Task A_failed_record_is_retried_and_later_ones_wait(bool isOld, HealthStatus status)
+    [InlineData(true, false, HealthStatus.Unhealthy)]
+    [InlineData(false, false, HealthStatus.Unhealthy)]
+    [InlineData(false, true, HealthStatus.Degraded)]
+    public async Task A_failed_record_is_retried_and_later_ones_wait(bool isOld, bool fromEnd, HealthStatus status)
     {
         TaskCompletionSource mended = TestQueue.NewGate();
         await using TestBroadcast<string> cache = new(_topic)
@@ -27,7 +29,7 @@ public sealed class BroadcastHandlerTests(BrokerFixture broker) : IClassFixture<
             Handle = job => job.Value == "b" && !mended.Task.IsCompleted ? throw new IOException("the disk is full") : Task.CompletedTask,
         };
         if (isOld) await AddAsync("a", "b", "c");
-        await cache.StartAsync(Servers);
+        await cache.StartAsync(Servers, $"Chronik:Broadcasts:{_topic}:FromEnd={fromEnd}");
         if (!isOld) await cache.AwaitHealthyAsync();
         if (!isOld) await AddAsync("a", "b", "c");
         await cache.App.Log.WaitForAsync($"attempt 2 at offset 1 of {_topic}-0 has failed");
@@ -52,17 +54,55 @@ public sealed class BroadcastHandlerTests(BrokerFixture broker) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_sibling_is_skipped_and_an_unreadable_record_also_degrades_the_health()
+    public async Task A_deserializer_is_retried_while_its_registry_is_away_and_may_reject_a_record()
+    {
+        await AddAsync("a", "junk", "b");
+        RegistrySerializer registry = new();
+        await using TestBroadcast<string> cache = new(_topic) { Serializer = registry };
+        await cache.StartAsync(Servers);
+        await cache.AwaitProblemAsync(HealthStatus.Unhealthy, "all later records wait: the registry is away");
+        registry.Back.SetResult();
+        Assert.Equal(("a b", HealthStatus.Healthy), (await cache.CatchUpAsync(), await cache.HealthAsync()));
+    }
+
+    [Fact]
+    public async Task A_sibling_is_skipped_but_an_unreadable_record_leaves_a_cache_unready_until_it_is_replaced()
     {
         await AddAsync("""{"$type":"cut"}""", """{"$type":"raise","cents":1}""");
-        await using TestBroadcast<Raise> cache = new(_topic);
+        await using TestBroadcast<Raise> cache = new(_topic), news = new(_topic);
         await cache.StartAsync(Servers);
+        await news.StartAsync(Servers, $"Chronik:Broadcasts:{_topic}:FromEnd=true");
+        await news.CatchUpAsync();
         Assert.Equal(("Raise { Cents = 1 }", HealthStatus.Healthy), (await cache.CatchUpAsync(), await cache.HealthAsync()));
 
-        await AddAsync("{", """{"$type":"freeze"}""", """{"$type":"raise","cents":2}""");
-        Assert.Equal("Raise { Cents = 1 } Raise { Cents = 2 }", await cache.CatchUpAsync());
-        await cache.AwaitProblemAsync(HealthStatus.Degraded, $"are skipped, 2 so far. The last is offset 3 of {_topic}-0");
-        await cache.App.Log.WaitForAsync($"The last is offset 2 of {_topic}-0");
+        await broker.Broker.ProduceAsync(_topic, "tea", "{");
+        await broker.Broker.ProduceAsync(_topic, "jam", """{"$type":"freeze"}""");
+        await broker.Broker.ProduceAsync(_topic, "tea", """{"$type":"raise","cents":2}""");
+        await broker.Broker.ProduceAsync(_topic, "jam", """{"$type":"cut"}""");
+        Assert.Contains($"offset 3 of {_topic}-0 cannot", (await Assert.ThrowsAsync<ChronikException>(cache.CatchUpAsync)).Message);
+        await cache.AwaitProblemAsync(HealthStatus.Unhealthy, "incomplete, 1 at the moment");
+        Assert.Equal(("Raise { Cents = 2 }", HealthStatus.Healthy), (await news.CatchUpAsync(), await news.HealthAsync()));
+        await news.App.Log.WaitForAsync($"offset 2 of {_topic}-0 cannot be read");
+
+        await cache.App.Client().SendAsync<Raise>(_topic, null, new() { Key = "jam" });
+        Assert.Equal("Raise { Cents = 1 } Raise { Cents = 2 } -jam", await cache.CatchUpAsync());
+        Assert.Equal(HealthStatus.Healthy, await cache.HealthAsync());
+    }
+
+    [Fact]
+    public void Only_a_record_with_the_same_key_and_partition_replaces_an_unreadable_one()
+    {
+        ReadRecord keyed = new(Partition: 0, Offset: 0, Key: [0xFE], Value: null, Headers: [], Timestamp: 0);
+        ReadRecord keyless = keyed with { Key = null };
+        UnreadKeys unread = new();
+        unread.Add(keyed, "keyed");
+        unread.Add(keyless, "keyless");
+        unread.Remove(keyless);
+        unread.Remove(keyed with { Partition = 1 });
+        unread.Remove(keyed with { Key = [0xFF] });
+        Assert.Contains("2 at the moment", unread.Problem);
+        unread.Remove(keyed with { Key = [0xFE] });
+        Assert.EndsWith("For example, keyless", unread.Problem);
     }
 
     [Fact]
@@ -111,6 +151,19 @@ public sealed class BroadcastHandlerTests(BrokerFixture broker) : IClassFixture<
     }
 
     private Task<string> AddAsync(params string[] values) => broker.OutputAsync($"produce {_topic}", string.Join('\n', values));
+
+    private sealed class RegistrySerializer : IRecordSerializer<string>
+    {
+        public TaskCompletionSource Back { get; } = TestQueue.NewGate();
+
+        public byte[] Serialize(string value) => Encoding.UTF8.GetBytes(value);
+
+        public string Deserialize(ReadOnlySpan<byte> bytes)
+        {
+            if (!Back.Task.IsCompleted) throw new HttpRequestException("the registry is away");
+            return bytes.SequenceEqual("junk"u8) ? throw new RejectRecordException("no price") : Encoding.UTF8.GetString(bytes);
+        }
+    }
 
     [JsonDerivedType(typeof(Raise), "raise")]
     [JsonDerivedType(typeof(Cut), "cut")]

@@ -4,7 +4,8 @@ public sealed class BroadcastPositionsTests
 {
     private static readonly FetchedPartition AtSeven = new(Partition: 0, From: 7, Bytes: default);
 
-    private readonly BroadcastPositions _positions = new("prices", Assert.Fail) { Offsets = { [0] = 7 }, Epochs = { [0] = 2 } };
+    private readonly BroadcastPositions _positions =
+        new("prices", keepsState: true, Assert.Fail) { Offsets = { [0] = 7 }, Epochs = { [0] = 2 } };
 
     [Theory]
     [InlineData(0L, null)]
@@ -13,6 +14,16 @@ public sealed class BroadcastPositionsTests
     {
         IEnumerable<ReadRecord> records = _positions.Read(AtSeven with { RestartAt = restartAt, EpochEnd = epochEnd });
         Assert.StartsWith("prices-0 has lost records before offset 7", Assert.Throws<ClientException>(() => records.Any()).Message);
+    }
+
+    [Fact]
+    public void Deleted_offsets_before_the_first_record_of_a_partition_are_only_a_warning()
+    {
+        List<string> warnings = [];
+        BroadcastPositions positions = new("prices", keepsState: true, warnings.Add) { Offsets = { [0] = 7 } };
+        Assert.Empty(positions.Read(AtSeven with { RestartAt = 9 }));
+        Assert.StartsWith("prices-0: offsets 7 to 8 were deleted", Assert.Single(warnings));
+        Assert.Equal(9, positions.Offsets[0]);
     }
 
     [Fact]

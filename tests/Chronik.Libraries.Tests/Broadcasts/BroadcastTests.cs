@@ -63,8 +63,10 @@ public sealed class BroadcastTests(BrokerFixture broker) : IClassFixture<BrokerF
         Assert.Equal(("a b", HealthStatus.Healthy), (await caughtUp, await cache.HealthAsync()));
     }
 
-    [Fact]
-    public async Task Markers_aborted_records_and_an_open_transaction_do_not_hold_up_the_start()
+    [Theory]
+    [InlineData(true, "open behind")]
+    [InlineData(false, "behind")]
+    public async Task It_waits_for_a_record_behind_an_open_transaction_but_not_for_markers(bool commits, string last)
     {
         await broker.Broker.CreateTopicAsync(_topic, 2);
         ProducerConfig config = new() { BootstrapServers = Servers, TransactionalId = _topic, TransactionTimeoutMs = 600_000 };
@@ -78,12 +80,17 @@ public sealed class BroadcastTests(BrokerFixture broker) : IClassFixture<BrokerF
             if (end == "aborted") producer.AbortTransaction();
         }
 
+        await broker.Broker.ProduceAsync(_topic, null, "behind");
         await using TestBroadcast<string> cache = new(_topic), news = new(_topic);
         await cache.StartAsync(Servers);
         await news.StartAsync(Servers, $"Chronik:Broadcasts:{_topic}:FromEnd=true");
-        Assert.Equal(("committed", ""), (await cache.CatchUpAsync(), await news.CatchUpAsync()));
-        producer.CommitTransaction();
-        await Eventually.TrueAsync(() => (cache.Values, news.Values) == ("committed open", "open"));
+        Task<string> caughtUp = cache.CatchUpAsync();
+        await cache.AwaitProblemAsync(HealthStatus.Unhealthy, $"{_topic}-0 has an open transaction");
+        await news.AwaitProblemAsync(HealthStatus.Unhealthy, $"{_topic}-0 has an open transaction");
+        Assert.False(caughtUp.IsCompleted);
+        if (commits) producer.CommitTransaction();
+        else producer.AbortTransaction();
+        Assert.Equal(($"committed {last}", last), (await caughtUp, await news.CatchUpAsync()));
     }
 
     [Fact]
@@ -114,7 +121,7 @@ public sealed class BroadcastTests(BrokerFixture broker) : IClassFixture<BrokerF
     }
 
     [Fact]
-    public async Task The_log_names_offsets_that_were_deleted_before_they_were_read()
+    public async Task Offsets_that_were_deleted_before_they_were_read_stop_the_host()
     {
         await FillAsync("a");
         TaskCompletionSource began = TestQueue.NewGate(), gate = TestQueue.NewGate();
@@ -124,10 +131,9 @@ public sealed class BroadcastTests(BrokerFixture broker) : IClassFixture<BrokerF
         await broker.OutputAsync($"produce {_topic}", "b\nc");
         await broker.OutputAsync($"topic empty {_topic} --yes");
         await broker.Broker.ProduceAsync(_topic, null, "d");
-        Task<string> caughtUp = cache.CatchUpAsync();
         gate.SetResult();
-        Assert.Equal("a d", await caughtUp);
-        await cache.App.Log.WaitForAsync($"{_topic}-0: offsets 1 to 2 were deleted before the broadcast could read them");
+        Assert.StartsWith($"{_topic}-0: offsets 1 to 2 were deleted before the broadcast could read them", await cache.AwaitFailureAsync());
+        Assert.Equal("a", cache.Values);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Chronik.Hosting;
 using Chronik.Hosting.Tests;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -14,13 +15,18 @@ internal sealed class TestBroadcast<T>(string topic) : IJobHandler<T>, IAsyncDis
 
     public Func<Job<T>, Task> Handle { get; init; } = _ => Task.CompletedTask;
 
+    public IRecordSerializer<T>? Serializer { get; init; }
+
     public ConcurrentQueue<Job<T>> Jobs { get; } = new();
 
     public string Values => string.Join(' ', Jobs.Select(job => job.HasValue ? $"{job.Value}" : $"-{job.Key}"));
 
     /// <inheritdoc cref="ClientApp.StartAsync"/>
-    public async Task StartAsync(string connection, params string[] settings) => App = await ClientApp.StartAsync(
-        connection, chronik => chronik.AddBroadcast<T, TestBroadcast<T>>(topic).Services.AddSingleton(this), settings);
+    public async Task StartAsync(string connection, params string[] settings) => App = await ClientApp.StartAsync(connection, chronik =>
+    {
+        chronik.AddBroadcast<T, TestBroadcast<T>>(topic).Services.AddSingleton(this);
+        if (Serializer is not null) chronik.Services.AddSingleton(Serializer);
+    }, settings);
 
     public async Task HandleAsync(Job<T> job, CancellationToken cancellationToken)
     {
