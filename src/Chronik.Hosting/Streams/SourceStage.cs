@@ -78,7 +78,7 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
                 return;
             }
 
-            ValueTask<ReadMessage> reading = _messages.ReadAsync(delivery.Record);
+            ValueTask<ReadMessage> reading = _consumer.ReadAsync(_messages, delivery);
             if (reading.IsCompleted) Deliver(delivery, reading.Result);
             else _ = DeliverLaterAsync(delivery, reading);
         }
@@ -92,7 +92,7 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
         private void Deliver(Delivery delivery, ReadMessage read)
         {
             delivery.Span = read.Span;
-            if (read.IsSkipped)
+            if (read.IsSkipped || delivery.Partition.IsRevoked)
             {
                 delivery.Acknowledge();
                 _runInStage(TakeNext); // Calling it here would nest one call for each skipped record in a row.

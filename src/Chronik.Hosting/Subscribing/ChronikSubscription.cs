@@ -34,7 +34,7 @@ public static class ChronikSubscription
     /// The dead-letter topic. Its records keep their key and value, and get the headers chronik.topic, chronik.partition,
     /// chronik.offset, chronik.group, chronik.attempts and chronik.error.
     /// </param>
-    /// <param name="attempts">How many times the parent may fail with a record.</param>
+    /// <param name="attempts">How many times the parent may fail with a record, or the deserializer for a temporary cause.</param>
     public static Props Props<T>(string topic, string group, string deadLetterTopic, int attempts = 5)
         where T : class =>
         Akka.Actor.Props.Create(() => new SubscriptionActor(topic, group, new MessageFactory<T>(), deadLetterTopic, attempts));

@@ -37,6 +37,20 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
         await Completion.ConfigureAwait(false);
     }
 
+    /// <summary>Deserializes a record. Tries again while the failure may be temporary, and the partition belongs to this member.</summary>
+    public async ValueTask<ReadMessage> ReadAsync(MessageReader messages, Delivery delivery, int maxAttempts = int.MaxValue)
+    {
+        ReadRecord record = delivery.Record;
+        for (int attempt = 1; ; attempt++)
+        {
+            ReadMessage read = await messages.ReadAsync(record).ConfigureAwait(false);
+            if (read.Failure is not { } failure || !ValueFormat.MayBeTemporary(failure) || attempt >= maxAttempts) return read;
+            problems.Warn($"{topic}-{record.Partition}: offset {record.Offset} is unreadable, so it is tried again: {failure.Message}");
+            await Task.Delay(FailedRecords.PauseAfter(attempt)).ConfigureAwait(false);
+            if (delivery.Partition.IsRevoked) return read; // A stop revokes all partitions, too.
+        }
+    }
+
     private async Task RunAsync(string name)
     {
         using CancellationTokenSource stop = new();

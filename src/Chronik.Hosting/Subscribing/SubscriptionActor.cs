@@ -25,6 +25,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
     private readonly int _maxAttempts;
     private Delivery? _current;
     private bool _awaitsAck;
+    private int _attempts; // For the current dead letter.
     private string? _errorHeader; // For the current dead letter; null once the letter was refused as too large.
     private IActorRef? _deadLetters; // Writes to the dead-letter topic.
 
@@ -122,7 +123,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
 
     private void DeserializeAndDeliver()
     {
-        ValueTask<ReadMessage> reading = _messages.ReadAsync(Record);
+        ValueTask<ReadMessage> reading = _consumer.ReadAsync(_messages, _current!, _deadLetterTopic is null ? int.MaxValue : _maxAttempts);
         if (reading.IsCompleted) Deliver(reading.Result);
         else AwaitAsync(_current!, reading).PipeTo(Self);
 
@@ -162,6 +163,8 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         Traces.EndSpan(read.Span, SpanError.Rejected with { Text = reason });
         Exception? thrown = read.Failure ?? Failures.CauseOf(_group, _topic, Record);
         _errorHeader = thrown is null ? reason : $"{thrown.GetType().Name}: {thrown.Message}";
+        // A record with wrong bytes has never reached the parent, but counts as one attempt.
+        _attempts = read.Failure is { } failure && !ValueFormat.MayBeTemporary(failure) ? 1 : _maxAttempts;
         WriteDeadLetter();
     }
 
@@ -169,9 +172,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
     {
         _deadLetters ??= Context.ActorOf(ChronikProducer<byte[]>.Props(_deadLetterTopic!));
         FailedRecord letter = FailedRecord.Of(_topic, Record);
-        // An unreadable record has never reached the parent, but counts as one attempt.
-        int attempts = Math.Max(1, Failures.CountOf(_group, _topic, Record));
-        _deadLetters.Tell(_errorHeader is null ? letter : letter.WithCause(_group, attempts, _errorHeader));
+        _deadLetters.Tell(_errorHeader is null ? letter : letter.WithCause(_group, _attempts, _errorHeader));
     }
 
     private void KeepLetters()

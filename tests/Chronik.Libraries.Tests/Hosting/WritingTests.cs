@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using Akka.Streams.Supervision;
@@ -48,6 +49,21 @@ public sealed class WritingTests(RemoteFixture remote)
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    public async Task A_subscription_and_a_source_retry_a_deserializer_whose_registry_is_away()
+    {
+        await using RemoteApp app = await remote.StartAsync("retried", akka => akka.WithChronikSerializer(new AwayAtFirst()));
+        await app.WriteAsync(Tea);
+        app.Subscribe(ChronikSubscription.Props<Order>("retried", "retried"));
+        _ = ChronikSource.Create<Order>("retried", "retried-stream").RunForeach(one =>
+        {
+            one.Ack();
+            app.Add((object?)one.Unreadable ?? one.Record);
+        }, app.System);
+        for (int reader = 0; reader < 2; reader++) Assert.Equal(Tea.Value, (await app.NextAsync<Received<Order>>()).Value);
+    }
+
+    [Fact]
     public async Task Topics_get_their_settings_and_a_flow_may_skip_a_refused_record()
     {
         await Assert.ThrowsAsync<ChronikStartException>(() => remote.StartAsync("soon", change: o => o.TopicSettings["typo"] = []));
@@ -61,6 +77,18 @@ public sealed class WritingTests(RemoteFixture remote)
                 .WithAttributes(ActorAttributes.CreateSupervisionStrategy(Deciders.ResumingDecider)))
             .Select(done => done.Element).RunWith(Sink.Seq<int>(), app.System).WaitAsync(Eventually.Timeout);
         Assert.Equal([1, 2, 3], written);
+    }
+
+    /// <summary>Fails each reader's first attempt. A reader passes the same array in each attempt.</summary>
+    private sealed class AwayAtFirst : IAsyncRecordSerializer<Order>
+    {
+        private readonly ConcurrentDictionary<ReadOnlyMemory<byte>, bool> _tried = new();
+
+        public ValueTask<byte[]> SerializeAsync(Order value, RecordContext context) => ValueTask.FromResult<byte[]>([(byte)value.Count]);
+
+        public ValueTask<Order> DeserializeAsync(ReadOnlyMemory<byte> bytes, RecordContext context) => _tried.TryAdd(bytes, true)
+            ? throw new HttpRequestException("the registry is away")
+            : ValueTask.FromResult(new Order("tea", bytes.Span[0]));
     }
 
     private sealed class InHeader : IAsyncRecordSerializer<Order>
