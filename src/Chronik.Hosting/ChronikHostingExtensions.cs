@@ -123,7 +123,7 @@ public static class ChronikHostingExtensions
     /// <param name="services">The application's services.</param>
     /// <param name="bootstrapServers">Some brokers of the cluster: HOST:PORT, separated by commas.</param>
     /// <param name="topic">The topic.</param>
-    /// <param name="group">The share group. A new group skips existing records, unless its share.auto.offset.reset says otherwise.</param>
+    /// <param name="group">The share group. A new one starts at the oldest record, and keeps failed jobs in the topic dlq.TOPIC.</param>
     /// <param name="handler">
     /// Does a job, with the services of a new scope. The record is done when the handler returns. After an exception, it is delivered
     /// again, unless that is a <see cref="RejectRecordException"/>. The token is cancelled when the record's lock is lost, after
@@ -142,13 +142,8 @@ public static class ChronikHostingExtensions
         ArgumentNullException.ThrowIfNull(handler);
         ChronikQueueOptions options = new();
         configure?.Invoke(options);
-        options.Check(bootstrapServers);
-        ShareOptions share = new(topic, group, options.MaxConcurrency, options.MaxLockTime)
-        {
-            WorkerName = options.Connection.EffectiveWorkerName,
-            AddsIsolation = true,
-            Order = options.OrderByKey ? new(group) { User = options.Connection.User } : null,
-        };
+        options.Connection.Check(bootstrapServers);
+        ShareOptions share = options.For(topic, group, options.Connection.User);
         services.TryAddSingleton<QueueTypes>();
         return QueueService.Add(services, provider =>
         {

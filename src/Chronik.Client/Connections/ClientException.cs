@@ -19,6 +19,9 @@ internal class ClientException(string message) : Exception(message)
 
     /// <summary>True if the client has given up on a temporary problem.</summary>
     public bool IsTemporary { get; init; }
+
+    /// <summary>True if the user lacks a permission on a topic or a group.</summary>
+    public bool IsDenied => Error is KafkaError.GroupAuthorizationFailed or KafkaError.TopicAuthorizationFailed;
 }
 
 /// <summary>The connection to a broker was lost. The broker may have carried out the last request.</summary>

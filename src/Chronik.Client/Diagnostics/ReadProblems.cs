@@ -2,9 +2,17 @@ using Chronik.Model;
 
 namespace Chronik.Client;
 
+/// <summary>Hears of a reader's problems, on any thread. The reader always tries again, so the listener decides when to stop it.</summary>
+internal interface IReadProblems
+{
+    void Warn(string problem);
+
+    void Report(Exception failure);
+}
+
 /// <summary>Logs the failures of a reader that tries again, and passes on those that no retry cures. Thread-safe.</summary>
 /// <param name="group">Null for a reader without one.</param>
-internal sealed class ReadProblems(string topic, string? group, Action<string> warn, Action<Exception> fail)
+internal sealed class ReadProblems(string topic, string? group, Action<string> warn, Action<Exception> fail) : IReadProblems
 {
     private readonly LogLimiter _limiter = new(TimeProvider.System, TimeSpan.FromSeconds(20));
 

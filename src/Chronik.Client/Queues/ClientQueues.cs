@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Chronik.Model;
 using Chronik.Server.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -9,24 +8,21 @@ namespace Chronik.Client;
 internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, ClientTelemetry telemetry, ILogger log)
 {
     private readonly QueueTypes _types = new();
+
     /// <exception cref="ChronikStartException">An option is not understood, or the type cannot be read in this group.</exception>
     public QueueWorker CreateWorker<T>(string topic, string group, QueueOptions options, Func<Job<T>, CancellationToken, Task> handler)
     {
-        options.Check();
         values.Validate<T>();
-        ShareOptions share = new(topic, group, options.MaxConcurrency, options.MaxLockTime)
+        ShareOptions share = options.For(topic, group, cluster.Options.User) with
         {
             WorkerName = cluster.Options.WorkerName,
-            Order = options.OrderByKey ? OrderOf(group, options) : null,
+            DerivedType = values.DerivedNameOf<T>(),
+            CreateTopic = connections => CreateTopicsAsync(topic, connections),
             RecreateTopic = cluster.IsConfigured(topic) ? stop => RecreateTopicAsync(topic, stop) : null,
         };
         Traces traces = cluster.TracesOf(topic, group);
         SiblingLog siblings = new($"group {group}", topic, log.Inform);
-        QueueWorker worker = new(cluster.Dialer, share, job => new(Read(share, job, traces, siblings, handler)), log)
-        {
-            Prepare = stop => PrepareAsync(share, options, stop),
-            Telemetry = telemetry,
-        };
+        QueueWorker worker = new(cluster.Dialer, share, job => new(Read(share, job, traces, siblings, handler)), log) { Telemetry = telemetry };
         _types.Add(worker, new(cluster.Options.BootstrapServers, topic, group), typeof(T));
         return worker;
     }
@@ -51,20 +47,10 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
         }
     }
 
-    private GroupOrder OrderOf(string group, QueueOptions options) => new(group)
+    private async Task CreateTopicsAsync(string topic, KafkaCluster connections)
     {
-        MayChangeGroup = options.ConfigureGroup,
-        AddsAttempts = !options.GroupSettings.ContainsKey(QueueKeys.DeliveryLimit),
-        User = cluster.Options.User,
-    };
-
-    private async Task PrepareAsync(ShareOptions share, QueueOptions options, CancellationToken stop)
-    {
-        await cluster.CreateTopicsAsync().WaitAsync(stop);
-        using KafkaCluster connections = new(cluster.Dialer, cluster.Options.AnswerTimeout, stop);
-        GroupSetup group = new(share.Topic, share.Group, options.GroupSettings, cluster.Options.User, log.Warn) { Order = share.Order };
-        await cluster.TryCreateTopicAsync(connections, share.Topic, needsSettings: false);
-        if (options.ConfigureGroup) await group.ApplyAsync(connections);
+        await cluster.CreateTopicsAsync().WaitAsync(connections.Stop);
+        await cluster.TryCreateTopicAsync(connections, topic, needsSettings: false);
     }
 
     private async Task RecreateTopicAsync(string topic, CancellationToken stop)

@@ -1,5 +1,6 @@
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Protocol.Messages;
 using static Chronik.Model.QueueKeys;
 
 namespace Chronik.Client;
@@ -8,67 +9,79 @@ namespace Chronik.Client;
 /// Gives a queue's group the settings without which it would skip or drop jobs, or run aborted ones. A setting that the group has stays,
 /// because an operator may have chosen it. Many workers may do this at once.
 /// </summary>
-/// <param name="own">The application's settings, which replace the defaults.</param>
-/// <param name="user">For the commands in an error; null without a login.</param>
-internal sealed class GroupSetup(string topic, string group, IDictionary<string, string> own, string? user, Action<string> warn)
+internal sealed class GroupSetup(ShareOptions queue, Action<string> warn)
 {
     private const int LetterPartitions = 1;
+    private const string LetterPrefix = "dlq.";
+    private const short OffsetsVersion = 0;
 
     private static readonly Dictionary<string, string> LetterTopicSettings = new() { [TakesLetters] = "true" };
 
-    private readonly SettingsOwner _group = new(ConfigResourceKind.Group, group);
+    private readonly SettingsOwner _group = new(ConfigResourceKind.Group, queue.Group);
 
-    /// <summary>Null without OrderByKey. The member adds these settings itself, but the commands in an error must include them.</summary>
-    public GroupOrder? Order { get; init; }
+    private string OwnLetterTopic => LetterPrefix + queue.Topic;
 
+    /// <returns>Whether the group has recorded the worker's type. See <see cref="GroupType"/>.</returns>
     /// <exception cref="ClientException">The broker refuses. Without a permission, the message has the commands to run.</exception>
-    public async Task ApplyAsync(KafkaCluster cluster)
+    public async Task<bool> ApplyAsync(KafkaCluster cluster)
     {
+        // A misspelt topic must not leave settings and a topic for letters behind.
+        await (queue.CreateTopic?.Invoke(cluster) ?? cluster.TopicAsync(queue.Topic));
         IReadOnlyList<SettingRow> known = await ReadAsync(cluster);
-        if (Order is not null) await Order.RequirePossibleAsync(cluster, known);
-        await AddMissingAsync(cluster, known);
-        if (!OwnIn(known).ContainsKey(Isolation) && !own.ContainsKey(Isolation)) await AddIsolationOrWarnAsync(cluster, known);
-
-        // The coordinator chooses the group's start when the first worker joins, so it must know the settings by then.
-        await _group.WaitForCoordinatorAsync(cluster, Reset);
+        if (queue is { ConfiguresGroup: true, Order: { } order }) await order.RequirePossibleAsync(cluster, known);
+        bool isTypeRecorded = await new GroupType(queue).RequireAsync(cluster, known);
+        if (queue.ConfiguresGroup) await AddMissingAsync(cluster, known, knowsLists: isTypeRecorded);
+        if (queue.Order is not null) await queue.Order.RequireAsync(cluster, warn);
+        return isTypeRecorded;
     }
 
-    private async Task AddIsolationOrWarnAsync(KafkaCluster cluster, IReadOnlyList<SettingRow> known)
-    {
-        string effect = $"The group {group} also gets records of aborted transactions, because";
-        string command = GroupIsolation.CommandFor(group);
-        if (known.All(row => row.Name != Isolation))
-            warn($"{effect} the brokers do not know {Isolation}. With newer ones, run: {command}");
-        else if (await GroupIsolation.TryAddAsync(cluster, _group) is not KafkaError.None and var refusal)
-            warn($"{effect} this user cannot add {Isolation} ({refusal}). Let an administrator run: {command}");
-    }
-
-    private async Task AddMissingAsync(KafkaCluster cluster, IReadOnlyList<SettingRow> known)
+    private async Task AddMissingAsync(KafkaCluster cluster, IReadOnlyList<SettingRow> known, bool knowsLists)
     {
         Dictionary<string, string?> present = OwnIn(known);
         WarnOfOtherValues(present);
         Dictionary<string, string> missing = MissingBeside(present);
-        if (missing.Count == 0) return;
-        RequireKnown(missing.Keys, [.. known.Select(row => row.Name)]);
+        RemoveUnknown(missing, [.. known.Select(row => row.Name)]);
+        string[] letterTopics = ItemsOf(present.GetValueOrDefault(LetterTopic));
+        if (await HasOnlyLettersOfOthersAsync(cluster, letterTopics)) missing[LetterTopic] = $"{present[LetterTopic]},{OwnLetterTopic}";
+
+        // Where the setting is a list, the workers of several topics may all add to it at once.
+        bool appends = !queue.GroupSettings.ContainsKey(LetterTopic) && (letterTopics.Length > 0 || knowsLists);
         try
         {
             // The topic comes first: once the group names it, no later start creates it.
-            if (LetterTopicIn(missing) is { } letters) await PrepareLetterTopicAsync(cluster, letters);
-            await _group.AlterAsync(cluster, missing.Select(setting => (setting.Key, (string?)setting.Value)));
+            foreach (string letters in LetterTopicsIn(missing).Except(letterTopics)) await PrepareLetterTopicAsync(cluster, letters);
+            if (missing.Count > 0) await _group.AlterAsync(cluster, missing.Select(ChangeOf));
         }
-        catch (ClientException e) when (IsDenied(e))
+        catch (ClientException e) when (e.IsDenied)
         {
             throw new ClientException(
-                $"The group {group} lacks settings, and this user may not add them ({e.Error}). Let an administrator run:"
+                $"The group {queue.Group} lacks settings, and this user may not add them ({e.Error}). Let an administrator run:"
                 + CommandsFor(missing, known));
         }
+
+        // The coordinator chooses the group's start when the first worker joins, so it must know the settings by then.
+        await _group.WaitForCoordinatorAsync(cluster, missing.Keys.FirstOrDefault(name => name != LetterTopic) ?? Reset);
+
+        ConfigChange ChangeOf(KeyValuePair<string, string> setting) => setting.Key == LetterTopic && appends
+            ? new(LetterTopic, ConfigOperation.Append, OwnLetterTopic)
+            : new(setting.Key, ConfigOperation.Set, Amounts.ToBrokerValue(setting.Key, setting.Value));
     }
 
-    private static bool IsDenied(ClientException e) =>
-        e.Error is KafkaError.GroupAuthorizationFailed or KafkaError.TopicAuthorizationFailed;
+    /// <summary>True if each topic for letters is named after another topic that the group reads. Any other name was chosen.</summary>
+    private async Task<bool> HasOnlyLettersOfOthersAsync(KafkaCluster cluster, string[] letterTopics)
+    {
+        if (letterTopics.Length == 0 || letterTopics.Contains(OwnLetterTopic) || queue.GroupSettings.ContainsKey(LetterTopic)) return false;
+        DescribeShareGroupOffsetsRequest request = new() { Groups = [new() { GroupId = queue.Group, Topics = null }] };
+        DescribeShareGroupOffsetsResponse begun = await cluster.AskCoordinatorAsync(queue.Group, request, OffsetsVersion, answer =>
+            (KafkaError)answer.Groups[0].ErrorCode == KafkaError.GroupIdNotFound ? (short)0 : answer.Groups[0].ErrorCode);
 
-    private static string? LetterTopicIn(Dictionary<string, string> settings) =>
-        settings.GetValueOrDefault(LetterTopic) is { Length: > 0 } name ? name : null;
+        // A worker records its type before it names its letters, and has offsets only later.
+        IEnumerable<string> topics = GroupType.TopicsIn(await _group.ReadAsync(cluster))
+            .Concat(begun.Groups[0].Topics.Select(topic => topic.TopicName));
+        return !letterTopics.Except(topics.Select(topic => LetterPrefix + topic)).Any();
+    }
+
+    private static string[] LetterTopicsIn(Dictionary<string, string> settings) => ItemsOf(settings.GetValueOrDefault(LetterTopic));
 
     private static string OnNewLine(string command) => $"{Environment.NewLine}  {command}";
 
@@ -82,7 +95,7 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
         {
             string command = ShellCommand.LineWithName(["topic", "config"], name, $"{TakesLetters}=true");
             throw new ClientException(
-                $"{name} takes no dead letters. Name another topic in GroupSettings, or run:{OnNewLine(command)}");
+                $"{name} takes no dead letters. Name another topic in the group's {LetterTopic}, or run:{OnNewLine(command)}");
         }
     }
 
@@ -93,7 +106,7 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
             IReadOnlyList<SettingRow> settings = await TopicSettings.ReadAsync(cluster, name);
             return !settings.Any(row => row.Name == TakesLetters && SettingSpelling.AreSame(row.Name, "true", row.Value));
         }
-        catch (ClientException e) when (IsDenied(e))
+        catch (ClientException e) when (e.IsDenied)
         {
             return false; // If the topic refuses, the letters wait, and the broker says why.
         }
@@ -105,11 +118,12 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
         {
             return await _group.ReadAsync(cluster);
         }
-        catch (ClientException e) when (IsDenied(e))
+        catch (ClientException e) when (e.IsDenied)
         {
-            string allow = GroupCommandLines.AllowReading(group, user);
+            if (!queue.ConfiguresGroup) return [];
+            string allow = GroupCommandLines.AllowReading(queue.Group, queue.User);
             throw new ClientException(
-                $"This user may not read the settings of the group {group}. Let an administrator run:{OnNewLine(allow)}"
+                $"This user may not read the settings of the group {queue.Group}. Let an administrator run:{OnNewLine(allow)}"
                 + $"{Environment.NewLine}If the group is new, also:{CommandsFor(MissingBeside([]), known: [])}");
         }
     }
@@ -119,44 +133,55 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
 
     private Dictionary<string, string> MissingBeside(Dictionary<string, string?> present)
     {
-        Dictionary<string, string> wanted = new(own);
+        Dictionary<string, string> wanted = new(queue.GroupSettings);
         wanted.TryAdd(Reset, "earliest");
         wanted.TryAdd(Backoff, "1000");
-        wanted.TryAdd(LetterTopic, $"dlq.{topic}");
+        wanted.TryAdd(LetterTopic, OwnLetterTopic);
+        wanted.TryAdd(Isolation, ReadCommitted);
         foreach (string name in present.Keys) wanted.Remove(name);
 
         // Copies stay off for a dead-letter topic that an operator has named: its readers may not be allowed to see the records.
-        if (LetterTopicIn(wanted) is not null && !present.ContainsKey(LetterCopies)) wanted.TryAdd(LetterCopies, "true");
+        if (LetterTopicsIn(wanted).Length > 0 && !present.ContainsKey(LetterCopies)) wanted.TryAdd(LetterCopies, "true");
         return wanted;
     }
 
     private void WarnOfOtherValues(Dictionary<string, string?> present)
     {
-        foreach ((string name, string value) in own)
+        foreach ((string name, string value) in queue.GroupSettings)
         {
             if (present.TryGetValue(name, out string? kept) && !SettingSpelling.AreSame(name, value, kept))
-                warn($"The group {group} keeps {name}={kept}. To apply GroupSettings, run: {CommandFor([new(name, value)])}");
+                warn($"The group {queue.Group} keeps {name}={kept}. To apply GroupSettings, run: {CommandFor([new(name, value)])}");
         }
     }
 
-    private void RequireKnown(IEnumerable<string> names, string[] known)
+    /// <summary>Apache Kafka has neither pauses nor letters. A handler runs there only if the application accepts that.</summary>
+    private void RemoveUnknown(Dictionary<string, string> missing, string[] known)
     {
-        if (names.Except(known).FirstOrDefault() is not { } unknown) return;
-        throw new ClientException(own.ContainsKey(unknown)
-            ? $"GroupSettings names {unknown}, which the brokers do not know{Nearest.Question(unknown, known)}"
-            : $"The brokers do not know the setting {unknown}. Configure the group {group} yourself, and set ConfigureGroup = false.");
+        foreach (string name in missing.Keys.Except(known).ToList())
+        {
+            missing.Remove(name, out string? value);
+            if (name is Backoff or LetterTopic or LetterCopies && (!queue.GroupSettings.ContainsKey(name) || value == ""))
+            {
+                if (name != LetterTopic || value == "" || !queue.HasHandler) continue;
+                throw new ClientException(
+                    $"The brokers keep no dead letters, so {queue.Group} would drop its failed jobs. Only Chronik keeps them. "
+                    + $"To accept that, set GroupSettings[\"{LetterTopic}\"] = \"\".");
+            }
+
+            throw new ClientException(queue.GroupSettings.ContainsKey(name)
+                ? $"GroupSettings names {name}, which the brokers do not know{Nearest.Question(name, known)}"
+                : $"The brokers do not know the setting {name}. Configure {queue.Group} yourself, and set ConfigureGroup = false.");
+        }
     }
 
     private string CommandsFor(Dictionary<string, string> missing, IReadOnlyList<SettingRow> known)
     {
         Dictionary<string, string> settings = new(missing);
-        if (!OwnIn(known).ContainsKey(Isolation)) settings.TryAdd(Isolation, ReadCommitted);
-        foreach ((string name, string? value) in Order?.MissingIn(known) ?? []) settings.TryAdd(name, value!);
-        string configure = OnNewLine(CommandFor(settings));
-        if (LetterTopicIn(settings) is not { } letters) return configure;
-        return OnNewLine(StartTopics.CommandFor(letters, LetterPartitions, LetterTopicSettings)) + configure;
+        foreach ((string name, string? value) in queue.Order?.MissingIn(known) ?? []) settings.TryAdd(name, value!);
+        return string.Concat(LetterTopicsIn(settings).Select(name => StartTopics.CommandFor(name, LetterPartitions, LetterTopicSettings))
+            .Append(CommandFor(settings)).Select(OnNewLine));
     }
 
     private string CommandFor(IEnumerable<KeyValuePair<string, string>> settings) =>
-        GroupCommandLines.Configure(group, settings.Select(setting => (setting.Key, (string?)setting.Value)));
+        GroupCommandLines.Configure(queue.Group, settings.Select(setting => (setting.Key, (string?)setting.Value)));
 }

@@ -4,7 +4,7 @@ using Chronik.Server.Configuration;
 namespace Chronik.Client;
 
 /// <summary>How a worker handles the jobs of a queue.</summary>
-public sealed class QueueOptions
+public class QueueOptions
 {
     /// <summary>How many jobs run at once.</summary>
     public int MaxConcurrency { get; set; } = 1;
@@ -24,18 +24,14 @@ public sealed class QueueOptions
     /// <summary>Whether the worker adds the missing settings to its group. With false, a new group may skip and drop jobs.</summary>
     public bool ConfigureGroup { get; set; } = true;
 
-    /// <exception cref="ChronikStartException">An option is out of its range.</exception>
-    internal static void Check(int maxConcurrency, TimeSpan maxLockTime)
-    {
-        if (maxConcurrency < 1) throw new ChronikStartException($"{nameof(MaxConcurrency)} = {maxConcurrency}: use 1 or more.");
-        if (maxLockTime < TimeSpan.FromSeconds(1) || maxLockTime > TimeSpan.FromDays(30))
-            throw new ChronikStartException($"{nameof(MaxLockTime)} = {maxLockTime}: use 1 second to 30 days.");
-    }
-
+    /// <summary>The settings of a worker with a handler.</summary>
+    /// <param name="user">For the commands in an error; null if it is unknown.</param>
     /// <exception cref="ChronikStartException">An option is out of its range, or needs another one.</exception>
-    internal void Check()
+    internal ShareOptions For(string topic, string group, string? user)
     {
-        Check(MaxConcurrency, MaxLockTime);
+        if (MaxConcurrency < 1) throw new ChronikStartException($"{nameof(MaxConcurrency)} = {MaxConcurrency}: use 1 or more.");
+        if (MaxLockTime < TimeSpan.FromSeconds(1) || MaxLockTime > TimeSpan.FromDays(30))
+            throw new ChronikStartException($"{nameof(MaxLockTime)} = {MaxLockTime}: use 1 second to 30 days.");
         if (!ConfigureGroup && GroupSettings.Count > 0)
             throw new ChronikStartException($"{nameof(GroupSettings)} need {nameof(ConfigureGroup)} = true.");
         if (OrderByKey && GroupSettings.TryGetValue(QueueKeys.Ordering, out string? ordering) && ordering != QueueKeys.ByKey)
@@ -43,5 +39,15 @@ public sealed class QueueOptions
             throw new ChronikStartException(
                 $"{nameof(OrderByKey)} contradicts {QueueKeys.Ordering}={ordering} in {nameof(GroupSettings)}. Remove one of them.");
         }
+
+        bool addsAttempts = !GroupSettings.ContainsKey(QueueKeys.DeliveryLimit);
+        return new(topic, group, MaxConcurrency, MaxLockTime)
+        {
+            HasHandler = true,
+            ConfiguresGroup = ConfigureGroup,
+            GroupSettings = new Dictionary<string, string>(GroupSettings),
+            Order = OrderByKey ? new(group) { MayChangeGroup = ConfigureGroup, AddsAttempts = addsAttempts, User = user } : null,
+            User = user,
+        };
     }
 }

@@ -9,20 +9,15 @@ namespace Chronik.Client;
 /// <param name="Handle">Calls the application's handler. Not used for an unreadable record.</param>
 internal readonly record struct JobCall(Activity? Span, Exception? Failure, Func<CancellationToken, Task>? Handle);
 
-/// <summary>Runs a handler for each job of a share group. A job is one acquired record.</summary>
+/// <summary>Runs a handler for each job of a <see cref="QueueMember"/>. A job is one acquired record.</summary>
 internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, ValueTask<JobCall>> read, ILogger log) : IWorker
 {
     public const string LogCategory = "Chronik.Queue";
 
     private static readonly TimeSpan CancelTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan PreparePause = TimeSpan.FromSeconds(1);
 
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile QueueMember? _member;
-    private volatile string? _whyUnprepared;
-
-    /// <summary>Must succeed before the worker joins its group. Temporary failures are retried.</summary>
-    public Func<CancellationToken, Task> Prepare { get; init; } = _ => Task.CompletedTask;
 
     public ClientTelemetry? Telemetry { get; init; }
 
@@ -31,7 +26,7 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
     {
         QueueMember? member = _member;
         string? cause = _failed.Task.Exception?.InnerException?.Message
-            ?? (member is null ? _whyUnprepared ?? "the worker is not running" : member.Problem);
+            ?? (member is null ? "the worker is not running" : member.Problem);
         return cause is null
             ? member?.FindJobProblem()
             : new QueueProblem($"{share.Topic} cannot be read in the group {share.Group}: {cause}", IsStopped: true);
@@ -43,38 +38,11 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
     public async Task RunAsync(CancellationToken stop, CancellationToken abort)
     {
         ReadProblems problems = new(share.Topic, share.Group, log.Warn, cause => _failed.TrySetException(cause));
-        if (await PrepareAsync(problems, stop)) await RunJobsAsync(new QueueMember(dialer, share, problems), stop, abort);
-        if (_failed.Task.IsCompleted) await _failed.Task; // Throws the failure.
-    }
-
-    private async Task<bool> PrepareAsync(ReadProblems problems, CancellationToken stop)
-    {
-        while (!stop.IsCancellationRequested && !_failed.Task.IsCompleted)
-        {
-            try
-            {
-                await Prepare(stop);
-                _whyUnprepared = null;
-                return true;
-            }
-            catch (Exception e)
-            {
-                _whyUnprepared = e.Message;
-                if (!stop.IsCancellationRequested) problems.Report(e);
-                await _failed.Task.WaitAsync(PreparePause, stop).Quietly();
-            }
-        }
-
-        return false;
-    }
-
-    private async Task RunJobsAsync(QueueMember member, CancellationToken stop, CancellationToken abort)
-    {
-        _member = member;
+        QueueMember member = _member = new(dialer, share, problems);
         while (!stop.IsCancellationRequested && !_failed.Task.IsCompleted)
         {
             Job? job = member.TryTake(out Task changed);
-            if (job is not null) _ = Task.Run(() => RunJobAsync(member, job, abort), CancellationToken.None);
+            if (job is not null) _ = Task.Run(() => RunJobAsync(member, job, stop, abort), CancellationToken.None);
             else await Task.WhenAny(changed, _failed.Task).WaitAsync(stop).Quietly();
         }
 
@@ -86,9 +54,10 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
         await member.Jobs.WaitForRunningAsync(reaction.Token).Quietly();
         await member.StopAsync();
         _member = null;
+        if (_failed.Task.IsCompleted) await _failed.Task; // Throws the failure.
     }
 
-    private async Task RunJobAsync(QueueMember member, Job job, CancellationToken abort)
+    private async Task RunJobAsync(QueueMember member, Job job, CancellationToken stop, CancellationToken abort)
     {
         long began = Stopwatch.GetTimestamp();
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(abort, job.LockLost);
@@ -98,7 +67,13 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
         Telemetry?.OnJobEnded(share.Topic, share.Group, began, failure is SiblingException ? null : failure);
         if (failure is null) member.Jobs.FinishJob(job, JobAnswer.Accept);
         else if (failure == call.Failure) member.RetryUnreadable(job, failure);
-        else member.Jobs.FinishJob(job, failure is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release, failure);
+        else if (failure is RejectRecordException) member.Jobs.FinishJob(job, JobAnswer.Reject, failure);
+        else if (IsStopped(failure)) member.Jobs.FinishJob(job, JobAnswer.Return);
+        else member.Jobs.FinishJob(job, JobAnswer.Release, failure);
+
+        // A library may wrap a cancellation in its own exception. And a handler may listen to the host's stop by itself.
+        bool IsStopped(Exception cause) => abort.IsCancellationRequested
+            || (stop.IsCancellationRequested && cause is OperationCanceledException && !limit.IsCancellationRequested);
     }
 
     /// <summary>Returns why the job has failed; null if it is done.</summary>
@@ -134,7 +109,7 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
 
     private string WhenCancelled(Job job, CancellationToken abort)
     {
-        if (abort.IsCancellationRequested) return " after the host's time to stop was over";
+        if (abort.IsCancellationRequested) return " after the host's time to stop was over. That costs the job no attempt";
         return job.LockLost.IsCancellationRequested ? " after its lock was lost" : $" after MaxLockTime = {share.MaxLockTime}";
     }
 }

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Chronik.Client;
 
-/// <summary>Says once for each type that a reader skips its records. A wrong type would otherwise go unnoticed. Thread-safe.</summary>
+/// <summary>Says once for each type that a handler does not get its records. A wrong type would otherwise go unnoticed. Thread-safe.</summary>
 /// <param name="reader">Such as "group billing".</param>
 internal sealed class SiblingLog(string reader, string topic, Action<string> inform)
 {
@@ -11,6 +11,6 @@ internal sealed class SiblingLog(string reader, string topic, Action<string> inf
     public void Add(SiblingException sibling)
     {
         if (_told.TryAdd(sibling.Actual, true))
-            inform($"The {reader} handles {sibling.Wanted}, so it skips the records of {topic} that have the type {sibling.Actual}");
+            inform($"The handler of the {reader} takes {sibling.Wanted}, and gets no record of {topic} with the type {sibling.Actual}");
     }
 }

@@ -35,7 +35,7 @@ public sealed class ChronikClientBuilder
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentException.ThrowIfNullOrEmpty(group);
-        _registration.Queues.Add((topic, group));
+        _registration.Groups.Add(group);
         Services.TryAddScoped<THandler>();
         QueueService.Add(Services, services =>
         {

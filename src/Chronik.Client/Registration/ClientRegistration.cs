@@ -28,9 +28,7 @@ internal sealed class ClientRegistration(string name)
 
     public List<Action<ClientValues>> TypeChecks { get; } = [];
 
-    public HashSet<(string Topic, string Group)> Queues { get; } = [];
-
-    private IEnumerable<string> Groups => Queues.Select(queue => queue.Group);
+    public HashSet<string> Groups { get; } = [];
 
     public static ClientRegistration GetOrAdd(IServiceCollection services, string name)
     {
@@ -46,13 +44,7 @@ internal sealed class ClientRegistration(string name)
         QueueOptions options = new();
         if (SectionOf(services) is { } section) OptionTable.Of(options).Read(section.GetSection(QueuesKey).GetSection(group));
         configure?.Invoke(options);
-
-        // The default would copy one topic's records to the readers of the other topic's letters.
-        bool usesDefault = options.ConfigureGroup && !options.GroupSettings.ContainsKey(QueueKeys.LetterTopic);
-        if (!usesDefault || Groups.Count(other => other == group) == 1) return options;
-        throw new ChronikStartException(
-            $"The group {group} reads several topics, but can have only one topic for dead letters. "
-            + $"Give each queue its own group, or set {QueueKeys.LetterTopic} in their GroupSettings.");
+        return options;
     }
 
     public void AddBroadcast(IServiceCollection services, string topic)

@@ -68,15 +68,17 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
     public async Task<IReadOnlyList<SettingRow>> ReadAtCoordinatorAsync(KafkaCluster cluster) =>
         RowsOf(explains: false, await cluster.AskCoordinatorAsync(Name, DescribeRequest(explains: false), DescribeVersions, _ => 0));
 
-    /// <summary>Completes when the group's coordinator knows that the group has its own value for a setting.</summary>
+    /// <summary>Returns the settings once the group's coordinator knows that the group has its own value for one.</summary>
+    /// <param name="isCurrent">Replaces that condition.</param>
     /// <exception cref="ClientException">The broker refuses, or takes too long.</exception>
-    public async Task WaitForCoordinatorAsync(KafkaCluster cluster, string setting)
+    public async Task<IReadOnlyList<SettingRow>> WaitForCoordinatorAsync(
+        KafkaCluster cluster, string setting, Func<IReadOnlyList<SettingRow>, bool>? isCurrent = null)
     {
-        RetryTimeout retries = cluster.NewRetryTimeout();
-        while (!(await ReadAtCoordinatorAsync(cluster)).Any(row => row.Name == setting && row.Source == OwnSource))
+        for (RetryTimeout retries = cluster.NewRetryTimeout(); ; await Task.Delay(RetryTimeout.Backoff, cluster.Stop))
         {
+            IReadOnlyList<SettingRow> rows = await ReadAtCoordinatorAsync(cluster);
+            if (isCurrent?.Invoke(rows) ?? rows.Any(row => row.Name == setting && row.Source == OwnSource)) return rows;
             retries.ThrowIfExpired($"the group's coordinator does not know its {setting} yet");
-            await Task.Delay(RetryTimeout.Backoff, cluster.Stop);
         }
     }
 

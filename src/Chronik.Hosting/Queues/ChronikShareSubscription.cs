@@ -11,7 +11,7 @@ public static class ChronikShareSubscription
 {
     /// <summary>Creates the actor. Start it as a child of the actor that receives the records.</summary>
     /// <param name="topic">The topic.</param>
-    /// <param name="group">The share group. A new group skips existing records, unless its share.auto.offset.reset says otherwise.</param>
+    /// <param name="group">The share group. A new one starts at the oldest record, and keeps failed jobs in the topic dlq.TOPIC.</param>
     /// <param name="maxRecords">How many records the parent may have without answering them.</param>
     public static Props Props<T>(string topic, string group, int maxRecords = 1)
         where T : class => Props<T>(topic, group, maxRecords, ShareOptions.DefaultMaxLockTime);
@@ -51,18 +51,23 @@ public static class ChronikShareSubscription
         where T : class =>
         Create(topic, group, new MessageFactory<TKey, T>(), maxRecords, maxLockTime ?? ShareOptions.DefaultMaxLockTime, orderByKey);
 
+    /// <summary>Creates the actor with all options of a queue. Their MaxConcurrency is maxRecords.</summary>
+    /// <exception cref="Server.Configuration.ChronikStartException">An option is not understood.</exception>
+    public static Props Props<T>(string topic, string group, QueueOptions options)
+        where T : class => Create(topic, group, new MessageFactory<T>(), options);
+
+    /// <inheritdoc cref="Props{T}(string, string, QueueOptions)"/>
+    public static Props Props<TKey, T>(string topic, string group, QueueOptions options)
+        where T : class => Create(topic, group, new MessageFactory<TKey, T>(), options);
+
     private static Props Create(
-        string topic, string group, MessageFactory messages, int maxRecords, TimeSpan maxLockTime, bool orderByKey = false)
+        string topic, string group, MessageFactory messages, int maxRecords, TimeSpan maxLockTime, bool orderByKey = false) =>
+        Create(topic, group, messages, new() { MaxConcurrency = maxRecords, MaxLockTime = maxLockTime, OrderByKey = orderByKey });
+
+    private static Props Create(string topic, string group, MessageFactory messages, QueueOptions options)
     {
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxRecords);
-        ArgumentOutOfRangeException.ThrowIfLessThan(maxLockTime, TimeSpan.FromSeconds(1));
-        ShareOptions options = new(topic, group, maxRecords, maxLockTime)
-        {
-            AddsIsolation = true,
-            MayCollectJobs = true,
-            Order = orderByKey ? new(group) : null,
-        };
-        return Akka.Actor.Props.Create(() => new ShareActor(options, messages));
+        ShareOptions share = options.For(topic, group, user: null) with { MayCollectJobs = true };
+        return Akka.Actor.Props.Create(() => new ShareActor(share, messages));
     }
 }
 

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Chronik.Hosting;
 
-/// <summary>The queue of AddChronikQueue. Its handler gets <see cref="Received{T}"/>, and it leaves most group settings alone.</summary>
+/// <summary>The queue of AddChronikQueue. Its handler gets <see cref="Received{T}"/>.</summary>
 internal static class HandlerQueue
 {
     public static QueueService Create<T>(
@@ -17,6 +17,7 @@ internal static class HandlerQueue
         MessageReader messages = new(
             share.Topic, share.Group, new MessageFactory<T>(), new(services, options.Json),
             ActorTraces.Of(servers, share.Topic, share.Group), log.Inform);
+        share = share with { WorkerName = options.Connection.EffectiveWorkerName, DerivedType = messages.DerivedType };
         StartTopics topics = new(options.Connection.Topics, options.Connection.TopicSettings);
         return new QueueService(services, new QueueWorker(dialer, share, ReadAsync, log))
         {

@@ -6,7 +6,7 @@ namespace Chronik.Hosting;
 /// <summary>
 /// Collects the answers to jobs (records of a share group) after their subscription has stopped. When the application's actor fails with
 /// one job, its other jobs may still run in tasks. Their answers go to the stopped subscription, and so arrive here as Akka's dead letters.
-/// Some answers never come, so after a timeout the remaining jobs are released for another delivery.
+/// Some answers never come, so after a timeout the remaining jobs go back, without losing an attempt.
 /// </summary>
 internal sealed class LateAnswers : ReceiveActor, IWithTimers
 {
@@ -53,7 +53,7 @@ internal sealed class LateAnswers : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        _jobs.Release(_ => true);
+        _jobs.ReturnAll();
     }
 
     private sealed record SuspectTimedOut;

@@ -30,9 +30,12 @@ internal sealed class ParkedMembers
     {
         lock (_entries)
         {
-            Entry? entry = _entries.Find(parked => parked.Parent.Equals(parent) && parked.Member.Options == options);
+            Entry? entry = _entries.Find(parked => parked.Parent.Equals(parent) && IsFor(parked.Member.Options));
             return entry is not null && _entries.Remove(entry) ? entry.Member : null;
         }
+
+        // A restarted parent makes its options again, and dictionaries are compared by reference.
+        bool IsFor(ShareOptions parked) => parked with { GroupSettings = options.GroupSettings } == options;
     }
 
     // Not a record: a member that is parked twice has two entries.

@@ -27,13 +27,13 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
 
     public ShareActor(ShareOptions options, MessageFactory messages)
     {
-        options = options with { WorkerName = IActorCluster.Of(Context.System).WorkerName };
         IActorRef parent = Context.Parent;
         IActorRef self = Self;
         ReadProblems problems =
             ActorReadProblems.Create(
                 Context.System, Context.GetLogger().Escaping(), options.Topic, options.Group, failed => parent.Tell(failed, self));
         _messages = new MessageReader(Context.System, options.Topic, options.Group, messages);
+        options = options with { WorkerName = IActorCluster.Of(Context.System).WorkerName, DerivedType = _messages.DerivedType };
         _member = _subscriptions.Parked.TryTake(parent.Path, options) ?? new(IActorCluster.Of(Context.System).Dialer, options, problems);
         _member.Problems = problems;
         _subscriptions.Add(_member, () => DrainAsync(self));
@@ -70,7 +70,7 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         _parentErrors.StopListening();
-        if (_isDraining) _unanswered.Release(_ => true);
+        if (_isDraining) _unanswered.ReturnAll();
         if (!_unanswered.IsEmpty) LateAnswers.Start(Context.System, Self, _unanswered, _jobAtParent, _parentErrors.TakeLastException());
         if (_jobBeingRead is not null) _ = _member.Jobs.PostponeAsync(_jobBeingRead, TimeSpan.Zero); // Back into the queue.
         _stopped.SetResult();

@@ -33,6 +33,12 @@ internal sealed class UnansweredJobs(JobQueue queue) : INoSerializationVerificat
             End(position, JobAnswer.Release, SpanError.NotAcknowledged, cause);
     }
 
+    /// <summary>Gives all jobs back as not at fault, so that they lose no attempt.</summary>
+    public void ReturnAll()
+    {
+        foreach ((int, long) position in _jobs.Keys.ToList()) End(position, JobAnswer.Return, SpanError.NotAcknowledged);
+    }
+
     private bool End((int, long) position, JobAnswer answer, SpanError? error, Exception? cause = null)
     {
         if (!_jobs.Remove(position, out (Job Job, Activity? Span) ended)) return false;

@@ -41,6 +41,9 @@ internal sealed class MessageReader
     {
     }
 
+    /// <inheritdoc cref="ShareOptions.DerivedType"/>
+    public string? DerivedType => _messages.DerivedNameOf(_format);
+
     /// <summary>Completes at once, unless a serializer awaits. Never fails.</summary>
     public async ValueTask<ReadMessage> ReadAsync(ReadRecord record, int? deliveryCount = null)
     {

@@ -14,4 +14,8 @@ internal static class QueueKeys
     public const string LetterTopic = "errors.deadletterqueue.topic.name";
     public const string LetterCopies = "errors.deadletterqueue.copy.record.enable";
     public const string TakesLetters = "errors.deadletterqueue.group.enable";
+
+    /// <summary>The items of a setting that is a list: trimmed, and without empty ones.</summary>
+    public static string[] ItemsOf(string? value) =>
+        value?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
 }

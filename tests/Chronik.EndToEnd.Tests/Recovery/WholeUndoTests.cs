@@ -50,7 +50,7 @@ public sealed class WholeUndoTests : IDisposable
     {
         await using TestCluster cluster = await StartAsync();
         NodeProcess node = cluster.Nodes[0];
-        await node.RunAsync("group config workers share.auto.offset.reset=earliest");
+        await node.RunAsync("group config workers errors.deadletterqueue.topic.name=");
         await node.RunAsync("produce orders", "bad\n");
         await node.RunAsync("consume orders --share-group workers --reject"); // It counts as dropped, but no deletion has dropped it.
         await node.RunAsync("produce orders", "tea\n");

@@ -6,14 +6,13 @@ namespace Chronik.Client.Tests;
 [Collection(SecuredBroker.Name)]
 public sealed class ClientAccessTests(SecuredFixture broker)
 {
-    [Theory]
-    [InlineData("sorter", "Read")]
-    [InlineData("courier", "DescribeConfigs")]
-    public async Task The_commands_in_the_error_let_a_queue_begin(string name, string onGroup)
+    [Fact]
+    public async Task The_commands_in_the_error_let_a_queue_begin_that_may_read_its_settings()
     {
+        string name = "courier";
         await using ChronikClient client = await ConnectAsync(name);
         await broker.OutputAsync($"acl allow {name} --producer --consumer --topic {name} --group {name}");
-        await broker.OutputAsync($"acl allow {name} --operation {onGroup} --group {name}");
+        await broker.OutputAsync($"acl allow {name} --operation DescribeConfigs --group {name}");
         await client.SendAsync(name, "early");
         using CancellationTokenSource stop = new(Eventually.Timeout);
         string? done = null;

@@ -42,6 +42,7 @@ public sealed class ClientQueueTests(BrokerFixture broker)
             Servers, one => one.AddQueue<Mail, MailHandler>("tuned", "tuned", o => o.GroupSettings["share.retry.backoff.ms"] = "5s"));
         await app.AwaitHealthAsync(HealthStatus.Healthy);
         await app.Log.WaitForAsync("keeps share.retry.backoff.ms=0");
+        before["share.value.types"] = "tuned:*";
         Assert.Equal(before, await SettingsOfAsync("tuned"));
         Assert.DoesNotContain("dlq.tuned", await broker.OutputAsync("topic list"));
     }
@@ -81,7 +82,7 @@ public sealed class ClientQueueTests(BrokerFixture broker)
     public async Task A_job_that_returns_because_it_was_cancelled_comes_again()
     {
         await broker.OutputAsync("produce halves", "job");
-        foreach (int expected in (int[])[1, 2])
+        for (int start = 0; start < 2; start++)
         {
             ChronikClient client = new(Servers);
             TaskCompletionSource<int> delivery = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -90,7 +91,7 @@ public sealed class ClientQueueTests(BrokerFixture broker)
                 delivery.SetResult(job.DeliveryCount);
                 await Task.Delay(Timeout.Infinite, cancelled).Quietly();
             });
-            await using (client) Assert.Equal(expected, await delivery.Task.WaitAsync(Eventually.Timeout));
+            await using (client) Assert.Equal(1, await delivery.Task.WaitAsync(Eventually.Timeout));
             await running;
         }
     }

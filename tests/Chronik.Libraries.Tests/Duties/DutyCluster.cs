@@ -35,6 +35,13 @@ public abstract class DutyCluster : IAsyncLifetime
 
     protected DirectoryInfo Folder { get; } = Directory.CreateTempSubdirectory("duties-");
 
+    /// <summary>Accepts that Apache Kafka keeps no dead letters, and returns the queue's connection.</summary>
+    public static RemoteChronikOptions WithoutLetters(ChronikQueueOptions queue)
+    {
+        queue.GroupSettings["errors.deadletterqueue.topic.name"] = "";
+        return queue.Connection;
+    }
+
     public abstract Task InitializeAsync();
 
     public virtual Task DisposeAsync()

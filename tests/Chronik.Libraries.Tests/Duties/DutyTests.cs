@@ -208,7 +208,7 @@ public abstract class DutyTests(DutyCluster cluster) : IAsyncLifetime, IDisposab
                 Interlocked.Increment(ref begun);
                 await Task.Delay(DutyCluster.LoginMs + DutyCluster.LockMs, stop);
                 Interlocked.Increment(ref ended);
-            }, o => cluster.LogIn(o.Connection));
+            }, o => cluster.LogIn(DutyCluster.WithoutLetters(o)));
         }
 
         using IHost host = builder.Build();
@@ -239,7 +239,7 @@ public abstract class DutyTests(DutyCluster cluster) : IAsyncLifetime, IDisposab
                 await Task.Delay(1500, stop);
                 delivery.SetResult(job.DeliveryCount);
                 services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
-            }, o => cluster.LogIn(o.Connection));
+            }, o => cluster.LogIn(DutyCluster.WithoutLetters(o)));
             await builder.Build().RunAsync(_stop.Token).WaitAsync(Eventually.Timeout);
             Assert.Equal(1, await delivery.Task);
         }

@@ -107,7 +107,8 @@ internal sealed class Reading
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddChronikQueue<string>(
-            _cluster.Servers, _topic, Group, (job, _, stop) => Task.Run(() => Add(job.Value), stop), o => _logIn(o.Connection));
+            _cluster.Servers, _topic, Group, (job, _, stop) => Task.Run(() => Add(job.Value), stop),
+            o => _logIn(DutyCluster.WithoutLetters(o)));
         IHost host = builder.Build();
         BackgroundService queue = (BackgroundService)host.Services.GetRequiredService<IHostedService>();
         await host.RunAsync(_stop);

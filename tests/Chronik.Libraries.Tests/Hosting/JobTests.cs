@@ -173,7 +173,7 @@ public sealed class JobTests(BrokerFixture broker) : IClassFixture<BrokerFixture
         await broker.Broker.CreateTopicAsync($"dlq.{_name}", 1, ("errors.deadletterqueue.group.enable", "true"));
         await broker.OutputAsync(
             $"group config {_name} share.auto.offset.reset=earliest errors.deadletterqueue.topic.name=dlq.{_name} "
-            + "errors.deadletterqueue.copy.record.enable=true");
+            + "errors.deadletterqueue.copy.record.enable=true share.retry.backoff.ms=0");
         await broker.OutputAsync($"produce {_name}", values.Replace(' ', '\n'));
     }
 

@@ -74,7 +74,7 @@ public sealed class QueueTests(RemoteFixture remote)
             Assert.Equal((2, 1), await AnswerAsync(app, _ => "no answer"));
             await IActorCluster.Of(app.System).Subscriptions.StopAsync();
             Join(app, "jobs");
-            Assert.Equal((2, 2), await AnswerAsync(app, record => record.Ack));
+            Assert.Equal((2, 1), await AnswerAsync(app, record => record.Ack));
             Assert.Equal((3, 1), await AnswerAsync(app, record => record.Ack));
         }
         finally
@@ -155,7 +155,7 @@ public sealed class QueueTests(RemoteFixture remote)
     {
         using KafkaCluster cluster = new(IActorCluster.Of(app.System).Dialer, Eventually.Timeout, CancellationToken.None);
         await new SettingsOwner(ConfigResourceKind.Group, "workers")
-            .AlterAsync(cluster, settings.Append(("share.auto.offset.reset", "earliest")));
+            .AlterAsync(cluster, settings.Append(("share.retry.backoff.ms", "0")));
     }
 
     private static void Join(RemoteApp app, string topic, int maxRecords = 1) =>

@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Chronik.Hosting.Tests;
 
-/// <summary>A worker tells its name, the records that its group skips, and why a job has failed.</summary>
+/// <summary>A worker tells its name, and why a job has failed.</summary>
 public sealed class WorkerReportTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
 {
     private readonly string _name = $"q{Guid.NewGuid():N}";
@@ -19,22 +19,14 @@ public sealed class WorkerReportTests(BrokerFixture broker) : IClassFixture<Brok
     [InlineData(true)]
     [Trait("Tier", "2")]
     [Trait("Systems", "All")]
-    public async Task A_named_worker_warns_of_skipped_records_only_at_its_first_start(bool isActor)
+    public async Task The_group_shows_the_name_of_a_worker(bool isActor)
     {
-        await broker.Broker.CreateTopicAsync(_name, partitions: 2);
-        await broker.OutputAsync($"produce {_name}", "1\n2\n3");
-        await using (WorkerApp first = await StartAsync(isActor))
-        {
-            await first.Log.WaitForAsync($"skips up to 3 existing records of {_name}, because its share.auto.offset.reset is latest");
-            string group = await broker.OutputAsync($"group describe {_name} --json");
-            Assert.Matches("\"mailer-7-[a-zA-Z0-9]{7}~\"", group);
-            Assert.Contains("\"akka\"", group, StringComparison.Ordinal);
-        }
-
         await broker.OutputAsync($"produce {_name}", JsonOf("tea"));
-        await using WorkerApp second = await StartAsync(isActor);
+        await using WorkerApp app = await StartAsync(isActor);
         await Eventually.TrueAsync(() => _done.Contains("tea"));
-        AssertNothingSkipped(second);
+        string group = await broker.OutputAsync($"group describe {_name} --json");
+        Assert.Matches("\"mailer-7-[a-zA-Z0-9]{7}~\"", group);
+        Assert.Contains("\"akka\"", group, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -55,7 +47,6 @@ public sealed class WorkerReportTests(BrokerFixture broker) : IClassFixture<Brok
             () => broker.OutputAsync($"consume dlq.{_name} --json"), text => text.Count(one => one == '\n') == 3);
         foreach (string expected in (string[])["JsonException: ", "IOException: The stock is locked.", "RejectRecordException: No such"])
             Assert.Contains(expected, letters, StringComparison.Ordinal);
-        AssertNothingSkipped(app);
     }
 
     [Fact]
@@ -81,9 +72,6 @@ public sealed class WorkerReportTests(BrokerFixture broker) : IClassFixture<Brok
     }
 
     private static string JsonOf(string goods) => System.Text.Json.JsonSerializer.Serialize(new Goods(goods));
-
-    private static void AssertNothingSkipped(WorkerApp app) =>
-        Assert.DoesNotContain(app.Log.Lines, line => line.Contains("share.auto.offset.reset", StringComparison.Ordinal));
 
     private Task<WorkerApp> StartAsync(bool isActor) => WorkerApp.StartAsync(isActor ? AddActor : AddHandler);
 

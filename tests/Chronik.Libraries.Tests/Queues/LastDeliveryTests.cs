@@ -3,6 +3,7 @@ using Akka.Actor;
 using Chronik.Cli.Tests;
 using Chronik.Hosting;
 using Chronik.Hosting.Tests;
+using Chronik.Server.Tests.Queues;
 
 namespace Chronik.Client.Tests;
 
@@ -20,7 +21,7 @@ public sealed class LastDeliveryTests(BrokerFixture broker) : IClassFixture<Brok
     {
         await _queue.CreateAsync(TwoDeliveries);
         await _queue.AddAsync("a", "b", "c");
-        Assert.Equal("a\nb\nc\n", await broker.OutputAsync($"consume {_queue.Name} --share-group {_queue.Name} -n 3 --release"));
+        await (await _queue.HoldAsync(3)).DisposeAsync();
         await _queue.AddAsync("d", "e");
         int running = 0;
         int disturbed = 0;
@@ -44,7 +45,7 @@ public sealed class LastDeliveryTests(BrokerFixture broker) : IClassFixture<Brok
         {
             await queue.CreateAsync(TwoDeliveries);
             await queue.AddAsync("a");
-            await broker.OutputAsync($"consume {queue.Name} --share-group {queue.Name} -n 1 --release");
+            await (await queue.HoldAsync(1)).DisposeAsync();
         }
 
         TaskCompletionSource ended = TestQueue.NewGate();
@@ -65,7 +66,7 @@ public sealed class LastDeliveryTests(BrokerFixture broker) : IClassFixture<Brok
         TaskCompletionSource ended = TestQueue.NewGate();
         await using WorkerApp busy = await FreeSuspectBesideAsync(ended.Task);
         await Task.Delay(JobTime);
-        await using SilentMember idle = new(_queue);
+        await using TestWorker idle = new(_queue.Servers, _queue.Name, maxJobs: 1);
         Job suspect = await idle.NextAsync();
         Assert.Equal((0L, 2, "long1"), (suspect.Record.Offset, suspect.DeliveryCount, _queue.Runs));
         ended.SetResult();
@@ -101,7 +102,7 @@ public sealed class LastDeliveryTests(BrokerFixture broker) : IClassFixture<Brok
     {
         await _queue.CreateAsync(TwoDeliveries);
         await _queue.AddAsync("a", "b", "c");
-        await broker.OutputAsync($"consume {_queue.Name} --share-group {_queue.Name} -n 3 --release");
+        await (await _queue.HoldAsync(3)).DisposeAsync();
         await using RemoteApp app = await RemoteApp.StartAsync(akka => akka.WithRemoteChronik(_queue.Servers));
         Props jobs = ChronikShareSubscription.Props<string>(_queue.Name, _queue.Name, 3, TimeSpan.FromSeconds(10));
 
@@ -119,8 +120,7 @@ public sealed class LastDeliveryTests(BrokerFixture broker) : IClassFixture<Brok
     {
         await _queue.CreateAsync(TwoDeliveries);
         await _queue.AddAsync("suspect");
-        await using SilentMember crashing = new(_queue);
-        await crashing.NextAsync();
+        await using IAsyncDisposable crashing = await _queue.HoldAsync(1);
         await _queue.AddAsync("long");
         WorkerApp busy = await _queue.StartAsync(_ => longJob, places: 8);
         await Eventually.TrueAsync(() => _queue.Runs == "long1");
@@ -142,19 +142,5 @@ public sealed class LastDeliveryTests(BrokerFixture broker) : IClassFixture<Brok
                 app.Add(string.Join(' ', collected.Select(one => $"{one.Value}{one.DeliveryCount}").Order(StringComparer.Ordinal)));
             });
         }
-    }
-
-    /// <summary>A member that takes a job, and leaves without an answer.</summary>
-    private sealed class SilentMember(TestQueue queue) : IAsyncDisposable
-    {
-        private readonly QueueMember _member = new(
-            new ExternalDialer(queue.Servers, new ChronikClientOptions()),
-            new ShareOptions(queue.Name, queue.Name, MaxJobs: 1, ShareOptions.DefaultMaxLockTime),
-            new ReadProblems(queue.Name, queue.Name, _ => { }, _ => { }));
-
-        public async Task<Job> NextAsync() =>
-            (await Eventually.GetAsync(() => Task.FromResult(_member.Jobs.TryTake(out _)), job => job is not null))!;
-
-        public async ValueTask DisposeAsync() => await _member.StopAsync();
     }
 }

@@ -90,7 +90,8 @@ public sealed class OrderStartTests(BrokerFixture broker) : IClassFixture<Broker
         EditingDialer older = new(_queue.Servers, (_, answer) => EditingDialer.Hide(answer, "share.ordering"u8));
         using KafkaCluster cluster = new(older, Eventually.Timeout, default);
         GroupOrder order = new(Name);
-        GroupSetup setup = new(Name, Name, new Dictionary<string, string>(), user: null, Assert.Fail) { Order = order };
+        GroupSetup setup = new(new(Name, Name, 1, Eventually.Timeout) { Order = order, HasHandler = true }, Assert.Fail);
+        await broker.Broker.CreateTopicAsync(Name);
         foreach (Func<Task> start in (Func<Task>[])[() => setup.ApplyAsync(cluster), () => order.RequireAsync(cluster, Assert.Fail)])
         {
             ClientException refusal = await Assert.ThrowsAsync<ClientException>(start);

@@ -1,25 +1,25 @@
+using System.Text.RegularExpressions;
 using Chronik.Cli.Tests;
-using Chronik.Hosting.Tests;
 
 namespace Chronik.Client.Tests;
 
 [Collection(SecuredBroker.Name)]
 public sealed class PreparedGroupTests(SecuredFixture broker)
 {
-    [Fact]
-    public async Task A_worker_that_may_not_add_the_isolation_level_warns_and_works()
+    [Theory]
+    [MemberData(nameof(Way.All), MemberType = typeof(Way))]
+    public async Task A_worker_that_may_only_read_fails_with_the_commands_that_let_it_begin(string kind)
     {
-        Login login = await broker.CreateUserAsync("clerk");
-        await broker.OutputAsync("acl allow clerk --consumer --topic forms --group clerks");
-        await broker.OutputAsync("acl allow clerk --operation DescribeConfigs --group clerks");
-        await broker.OutputAsync(
-            "group config clerks share.auto.offset.reset=earliest share.retry.backoff.ms=1000 errors.deadletterqueue.topic.name=");
-        await broker.OutputAsync("topic create forms");
-        await broker.OutputAsync("produce forms", """{"text":"early"}""");
-        await using WorkerApp app = await ClientApp.StartAsync(
-            $"{broker.BootstrapServers};User=clerk;Password={login.Secret}", one => one.AddQueue<Mail, MailHandler>("forms", "clerks"));
-        Assert.Equal("early", (await app.NextJobAsync()).Value.Text);
-        await app.Log.WaitForAsync("Let an administrator run: chronik group config clerks share.isolation.level=read_committed");
+        string name = $"clerk-{kind}";
+        Login login = await broker.CreateUserAsync(name);
+        Way way = new(kind, broker.BootstrapServers, command => broker.RunAsync(command, login: login)) { Login = login };
+        await broker.OutputAsync($"acl allow {name} --consumer --topic {name} --group {name}");
+        await broker.OutputAsync($"topic create {name}");
+        await broker.OutputAsync($"produce {name}", "early");
+        Exception refusal = await Assert.ThrowsAnyAsync<Exception>(() => way.TakeAsync<string>(name, name, 1));
+        foreach (Match command in Regex.Matches(refusal.Message, "  chronik ([^\r\n]+)"))
+            await broker.OutputAsync(command.Groups[1].Value.Replace("USER", name));
+        Assert.Equal(["early"], await way.TakeAsync<string>(name, name, 1));
     }
 
     [Fact]
@@ -38,7 +38,8 @@ public sealed class PreparedGroupTests(SecuredFixture broker)
         await broker.OutputAsync(Allow);
         Assert.Matches($"share.auto.offset.reset=earliest .*{Order}", await RefusalAsync(configures: true));
         await broker.OutputAsync(
-            "group config tellers share.auto.offset.reset=earliest share.retry.backoff.ms=1000 errors.deadletterqueue.topic.name=");
+            "group config tellers share.auto.offset.reset=earliest share.retry.backoff.ms=1000 share.isolation.level=read_committed "
+            + "errors.deadletterqueue.topic.name=");
         Assert.EndsWith($"Let an administrator run: chronik group config tellers {Order}", await RefusalAsync(configures: true));
 
         await broker.OutputAsync("group config tellers share.ordering=key");

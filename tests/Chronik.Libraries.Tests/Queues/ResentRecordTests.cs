@@ -56,18 +56,14 @@ public sealed class ResentRecordTests(BrokerFixture broker) : IClassFixture<Brok
     }
 
     [Theory]
-    [InlineData("queue")]
-    [InlineData("share")]
     [InlineData("subscription")]
     [InlineData("stream")]
-    public async Task Each_reader_of_Hosting_skips_the_records_of_other_groups(string kind)
+    public async Task Subscriptions_and_streams_skip_the_records_of_other_groups(string kind)
     {
         await _queue.CreateAsync();
         await broker.OutputAsync($"produce {Name} -H {ResentHeader.Name}={Name}:others", "theirs");
         await broker.OutputAsync($"produce {Name} -H {ResentHeader.Name}={Name}:{Name}", "ours");
         await using RemoteApp app = await RemoteApp.StartAsync(akka => akka.WithRemoteChronik(_queue.Servers));
-        await using WorkerApp? worker = kind == "queue" ? await _queue.StartAsync(job => Task.Run(() => app.Add(job)), places: 1) : null;
-        if (kind == "share") Subscribe(ChronikShareSubscription.Props<string>(Name, Name));
         if (kind == "subscription") Subscribe(ChronikSubscription.Props<string>(Name, Name));
         if (kind == "stream") _ = ChronikSource.Create<string>(Name, Name).RunForeach(Take, app.System.Materializer());
         Received<string> first = await app.NextAsync<Received<string>>();

@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using Chronik.Cli.Tests;
 using Chronik.Hosting;
 using Chronik.Hosting.Tests;
+using Chronik.Server.Tests.Queues;
+using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -35,10 +37,34 @@ internal sealed class TestQueue(BrokerFixture broker)
         await broker.Broker.CreateTopicAsync($"dlq.{Name}", 1, ("errors.deadletterqueue.group.enable", "true"));
         await broker.OutputAsync(
             $"group config {Name} share.auto.offset.reset=earliest errors.deadletterqueue.topic.name=dlq.{Name} "
-            + $"errors.deadletterqueue.copy.record.enable=true {settings}".TrimEnd());
+            + "errors.deadletterqueue.copy.record.enable=true share.retry.backoff.ms=0");
+        if (settings != "") await broker.OutputAsync($"group config {Name} {settings}");
     }
 
     public Task AddAsync(params IEnumerable<string> jobs) => broker.OutputAsync($"produce {Name}", string.Join('\n', jobs));
+
+    /// <summary>Adds the records "aborted" and "committed".</summary>
+    public async Task AddTransactionsAsync()
+    {
+        ProducerConfig config = new() { BootstrapServers = Servers, TransactionalId = Name };
+        using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(config).Build();
+        producer.InitTransactions(Eventually.Timeout);
+        foreach (string end in (string[])["aborted", "committed"])
+        {
+            producer.BeginTransaction();
+            await producer.ProduceAsync(Name, new() { Value = end });
+            if (end == "aborted") producer.AbortTransaction();
+            else producer.CommitTransaction();
+        }
+    }
+
+    /// <summary>Takes jobs, and leaves without an answer, as a crashed worker does.</summary>
+    public async Task<IAsyncDisposable> HoldAsync(int count)
+    {
+        TestWorker worker = new(Servers, Name, count);
+        for (int i = 0; i < count; i++) await worker.NextAsync();
+        return worker;
+    }
 
     public Task<string> FirstLetterAsync() => Eventually.GetAsync(() => broker.OutputAsync($"consume dlq.{Name}"), text => text != "");
 

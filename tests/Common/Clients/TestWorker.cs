@@ -15,10 +15,12 @@ internal sealed class TestWorker : IAsyncDisposable
     private readonly ShareConsumer _consumer;
     private readonly Task _running;
 
-    private TestWorker(string servers, int maxJobs, IDialer dialer)
+    /// <param name="name">The topic and the group.</param>
+    public TestWorker(string servers, string name, int maxJobs, IDialer? dialer = null)
     {
         _servers = servers;
-        ShareOptions options = new(Jobs, Jobs, maxJobs, ShareOptions.DefaultMaxLockTime);
+        ShareOptions options = new(name, name, maxJobs, ShareOptions.DefaultMaxLockTime);
+        dialer ??= new ExternalDialer(servers, new ChronikClientOptions());
         _consumer = new(dialer, Eventually.Timeout, options, _ => { }, _ => MayReconnect.Wait());
         _running = Task.Run(() => _consumer.RunAsync(_stop.Token));
     }
@@ -31,7 +33,7 @@ internal sealed class TestWorker : IAsyncDisposable
     public static async Task<TestWorker> JoinAsync(string servers, int maxJobs = 1, IDialer? dialer = null)
     {
         await RunAsync(servers, $"group config {Jobs} share.auto.offset.reset=earliest");
-        return new TestWorker(servers, maxJobs, dialer ?? new ExternalDialer(servers, new ChronikClientOptions()));
+        return new TestWorker(servers, Jobs, maxJobs, dialer);
     }
 
     /// <summary>Runs a command that must succeed, and returns its output.</summary>
@@ -69,7 +71,7 @@ internal sealed class TestWorker : IAsyncDisposable
     public async Task AssertLocksHoldAsync()
     {
         await RunAsync(_servers, $"produce {Jobs}", "next");
-        Assert.Equal("next\n", await RunAsync(_servers, $"consume {Jobs} --share-group {Jobs} -n 1 --follow"));
+        Assert.Equal("next\n", await RunAsync(_servers, $"consume {Jobs} --share-group {Jobs} -n 1 --follow --no-configure"));
     }
 
     /// <summary>Accepts the group's last jobs. The leader must take these answers.</summary>

@@ -125,12 +125,13 @@ internal sealed class JobQueue
     }
 
     /// <summary>Gives the jobs back that have not begun, and takes no more.</summary>
-    public void Close()
+    /// <param name="returnsRunning">True to give back the running ones, too.</param>
+    public void Close(bool returnsRunning = false)
     {
         lock (_lock)
         {
             _places.IsClosed = true;
-            foreach (Job job in Locks.Known.Where(job => job.State != JobState.Running)) job.Answer ??= JobAnswer.Return;
+            foreach (Job job in Locks.Known.Where(job => returnsRunning || job.State != JobState.Running)) job.Answer ??= JobAnswer.Return;
             _changed.Set();
         }
     }
@@ -142,7 +143,8 @@ internal sealed class JobQueue
         lock (_lock)
         {
             FreePlace(job);
-            if (job.Answer is null) NoteResult(job, answer, exception); // An overdue job has counted as failed.
+            if (answer == JobAnswer.Return && job.Answer is { } earlier) (answer, exception) = (earlier, job.Exception);
+            else if (answer != JobAnswer.Return && job.Answer is null) NoteResult(job, answer, exception); // An overdue job has counted.
 
             // The failure belongs to the earlier delivery, so it must not use up the new one.
             if (answer == JobAnswer.Release && job is { HasComeAgain: true, Lock.IsHeld: true, Answer: null })
@@ -290,6 +292,12 @@ internal sealed class JobQueue
         if (job.Answer is not null) return;
         bool mayStillBegin = job.State != JobState.Running && !_places.NextBeginDeadline.HasPassed;
         if (mayStillBegin) return;
+        if (job.State == JobState.Waiting && job.PostponedFor == TimeSpan.Zero)
+        {
+            job.Answer = JobAnswer.Return; // Other jobs have kept it from beginning.
+            return;
+        }
+
         Fail(job, $"The job has no answer after MaxLockTime = {_options.MaxLockTime}.");
         if (job.State == JobState.Running) _hung.OnOverdue(job);
         _suspects.OnStopped(job);

@@ -16,7 +16,6 @@ internal sealed class KnownGroupSettings(ShareOptions options, Action<string> wa
     private volatile IReadOnlyList<SettingRow>? _rows;
     private volatile QueueProblem? _orderProblem;
     private Deadline _nextRead;
-    private bool _mayAddIsolation = options.AddsIsolation;
     private int _hasWarned;
 
     public int DeliveryLimit =>
@@ -40,8 +39,6 @@ internal sealed class KnownGroupSettings(ShareOptions options, Action<string> wa
             _rows = await _group.ReadAsync(cluster);
             IsOrdered = GroupOrder.IsIn(_rows);
             NoteOrder(IsOrdered ? null : $"the group no longer has {QueueKeys.Ordering}={QueueKeys.ByKey}. Run: {options.Order?.Command}");
-            if (_mayAddIsolation && Find(QueueKeys.Isolation) is not null && !HasChosenIsolation) await AddIsolationAsync(cluster);
-            _mayAddIsolation = false;
             _nextRead = Deadline.In(options.Order?.CheckInterval ?? MaxAge);
         }
         catch (Exception e) when (options.Order is { } order && !e.IsRetriable() && !cluster.Stop.IsCancellationRequested)
@@ -57,13 +54,13 @@ internal sealed class KnownGroupSettings(ShareOptions options, Action<string> wa
         cluster.ChangeBroker(); // Closes the connection, which would be idle until the next time.
     }
 
-    /// <summary>The member has got a record of a transaction. Warns once, unless the group has chosen its isolation. Thread-safe.</summary>
+    /// <summary>The member has got a record of a transaction. Warns once, if nobody has chosen an isolation. Thread-safe.</summary>
     public void OnTransactionalRecord()
     {
-        if (HasChosenIsolation || Interlocked.Exchange(ref _hasWarned, 1) == 1) return;
+        if (options.ConfiguresGroup || HasChosenIsolation || Interlocked.Exchange(ref _hasWarned, 1) == 1) return;
         warn($"{options.Topic} has records of transactions. The group {options.Group} also gets the aborted ones, "
             + $"{(Find(QueueKeys.Isolation) is null ? "if" : "because")} it has no {QueueKeys.Isolation}. "
-            + $"To skip them, run: {GroupIsolation.CommandFor(options.Group)}");
+            + $"To skip them, run: {GroupCommandLines.Configure(options.Group, [(QueueKeys.Isolation, QueueKeys.ReadCommitted)])}");
     }
 
     // The jobs go on, because an operator may have ended the order on purpose.
@@ -75,12 +72,6 @@ internal sealed class KnownGroupSettings(ShareOptions options, Action<string> wa
             : new($"OrderByKey is set, but jobs of {options.Topic} may run out of order in {options.Group}: {doubt}", IsStopped: false);
         if (problem is not null && problem != _orderProblem) warn(problem.Cause);
         _orderProblem = problem;
-    }
-
-    // Most topics have no transactions, so the warning about a refusal waits for the first one.
-    private async Task AddIsolationAsync(KafkaCluster cluster)
-    {
-        if (await GroupIsolation.TryAddAsync(cluster, _group) == KafkaError.None) _rows = await _group.ReadAtCoordinatorAsync(cluster);
     }
 
     private SettingRow? Find(string name) => _rows?.FirstOrDefault(row => row.Name == name);

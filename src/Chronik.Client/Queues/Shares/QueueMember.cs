@@ -1,9 +1,12 @@
-using System.Text.Json;
 using Chronik.Hosting;
+using Chronik.Model;
 
 namespace Chronik.Client;
 
-/// <summary>A running member of a share group, for an actor or a service. Thread-safe.</summary>
+/// <summary>
+/// The one worker of a queue. It prepares its group, joins it, and decides what a job's end costs. Handlers, actors and the command only
+/// take its jobs and answer them. Thread-safe.
+/// </summary>
 internal sealed class QueueMember
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1);
@@ -12,14 +15,15 @@ internal sealed class QueueMember
     private readonly TaskCompletionSource _stopRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ShareConsumer _consumer;
     private readonly Task _running;
+    private volatile bool _isTypeRecorded;
 
-    public QueueMember(IDialer dialer, ShareOptions options, ReadProblems problems)
+    /// <param name="timeout">How long to wait for an answer; null for the time of applications.</param>
+    public QueueMember(IDialer dialer, ShareOptions options, IReadProblems problems, TimeSpan? timeout = null)
     {
         Problems = problems;
-        _consumer = new(dialer, IDialer.AnswerTimeout, options, text => Problems.Warn(text), failure => Problems.Report(failure))
+        _consumer = new(dialer, timeout ?? IDialer.AnswerTimeout, options, Warn, failure => Problems.Report(failure))
         {
-            WarnsOfSkippedRecords = true,
-            IsolatesSuspects = true,
+            Prepare = async cluster => _isTypeRecorded = await new GroupSetup(options, Warn).ApplyAsync(cluster),
         };
         _running = Task.Run(RunAsync);
     }
@@ -29,10 +33,13 @@ internal sealed class QueueMember
     public ShareOptions Options => _consumer.Options;
 
     /// <summary>Why the member cannot read; null if it can, or has been interrupted only briefly.</summary>
-    public string? Problem => _consumer.Problem ?? (_consumer.HasJoined ? null : "the worker has not joined the group yet");
+    public string? Problem => _consumer.Problem;
+
+    /// <inheritdoc cref="ShareConsumer.IsDrained"/>
+    public bool IsDrained => _consumer.IsDrained;
 
     /// <summary>Changes when another actor takes the member over.</summary>
-    public ReadProblems Problems { get; set; }
+    public IReadProblems Problems { get; set; }
 
     /// <summary>Begins the next job for the application. Accepts the records that were resent for other groups.</summary>
     /// <inheritdoc cref="JobQueue.TryTake" path="/param"/>
@@ -50,9 +57,10 @@ internal sealed class QueueMember
     /// <summary>Why the jobs do not get done as they should; null if they do.</summary>
     public QueueProblem? FindJobProblem() => Jobs.FindProblem()?.In(Options) ?? _consumer.GroupSettings.OrderProblem;
 
-    /// <summary>Sends the last answers, frees all other records, and leaves the group.</summary>
+    /// <summary>Sends the last answers, and leaves the group. Jobs without an answer go back, and lose no attempt.</summary>
     public Task StopAsync()
     {
+        Jobs.Close(returnsRunning: true);
         _stopRequested.TrySetResult();
         return _running;
     }
@@ -64,23 +72,30 @@ internal sealed class QueueMember
     /// </summary>
     public void RetryUnreadable(Job job, Exception failure)
     {
-        if (failure is SiblingException)
+        if (failure is SiblingException && _isTypeRecorded)
         {
             Jobs.SkipJob(job);
             return;
         }
 
-        bool areBytesWrong = failure is FormatException or JsonException or InvalidDataException or RejectRecordException;
-        bool givesUp = areBytesWrong || job.PostponedFor >= Options.MaxLockTime;
+        if (failure is SiblingException)
+        {
+            failure = new RejectRecordException(
+                $"{failure.Message} Another worker may wait for it, because the group has no {QueueKeys.ValueTypes} for this topic.");
+        }
+
+        bool givesUp = !ValueFormat.MayBeTemporary(failure) || job.PostponedFor >= Options.MaxLockTime;
         string result = givesUp ? $"its delivery {job.DeliveryCount} has failed" : "it is tried again";
         if (givesUp || job.PostponedFor == TimeSpan.Zero)
-            Problems.Warn($"{Options.Topic}-{job.Key.Partition}: offset {job.Key.Offset} is unreadable, so {result}: {failure.Message}");
+            Warn($"{Options.Topic}-{job.Key.Partition}: offset {job.Key.Offset} is unreadable, so {result}: {failure.Message}");
 
         // PostponedFor is the sum of the job's pauses so far. Using it as the next pause gives an exponential backoff.
         TimeSpan pause = TimeSpan.FromTicks(Math.Clamp(job.PostponedFor.Ticks, PauseMin.Ticks, PauseMax.Ticks));
         if (givesUp) Jobs.FinishJob(job, failure is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release, failure);
         else _ = Jobs.PostponeAsync(job, pause, failure);
     }
+
+    private void Warn(string problem) => Problems.Warn(problem);
 
     private async Task RunAsync()
     {

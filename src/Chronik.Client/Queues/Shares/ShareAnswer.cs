@@ -13,7 +13,7 @@ internal enum JobAnswer : sbyte
     Reject,
     Renew,
 
-    /// <summary>Releases a job that has not begun. Kafka counts that as a delivery, and Chronik does not.</summary>
+    /// <summary>Releases a job that is not at fault. Kafka counts that as a delivery, and Chronik does not.</summary>
     Return,
 }
 

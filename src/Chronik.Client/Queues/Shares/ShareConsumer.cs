@@ -26,12 +26,8 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
 
     public ShareOptions Options => options;
 
-    public bool WarnsOfSkippedRecords { get; init; }
-
-    /// <summary>True if the application's code runs the jobs, and so may crash the process. See <see cref="Suspects"/>.</summary>
-    public bool IsolatesSuspects { get; init; }
-
-    public bool HasJoined => _assignment is not null;
+    /// <summary>Must succeed once before the member joins. Its failures are reported and retried like all others.</summary>
+    public Func<KafkaCluster, Task> Prepare { get; init; } = _ => Task.CompletedTask;
 
     public KnownGroupSettings GroupSettings { get; } = new(options, warn);
 
@@ -43,8 +39,9 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
     /// <summary>True if no leader has a record for this member at the moment.</summary>
     public bool IsDrained => _readersIfComplete is [_, ..] readers && readers.All(reader => reader.IsDrained);
 
-    /// <summary>Why the member has not reached its group or one of its leaders for a while; null if it has.</summary>
-    public string? Problem => _problemAt.HasPassed ? _lastFailure ?? "a broker does not answer, or a partition has no leader" : null;
+    /// <summary>Why the member has not joined, or has not reached its group or one of its leaders for a while; otherwise null.</summary>
+    public string? Problem => _assignment is null ? _lastFailure ?? "the worker has not joined the group yet"
+        : _problemAt.HasPassed ? _lastFailure ?? "a broker does not answer, or a partition has no leader" : null;
 
     private JobLocks Locks => Jobs.Locks;
 
@@ -68,8 +65,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         using CancellationTokenSource abort = new();
         await using CancellationTokenRegistration leaving = stop.Register(() => abort.CancelAfter(LeaveTimeout));
         using KafkaCluster cluster = new(dialer, timeout, abort.Token);
-        NewGroupCheck? check = WarnsOfSkippedRecords ? new(dialer, options, warn) : null;
-        ShareGroupMember member = new(cluster, options.Group, options.Topic, options.WorkerName, check);
+        ShareGroupMember member = new(cluster, options.Group, options.Topic, options.WorkerName);
         using LeaderLookup leaders = new(dialer, options.Topic, timeout, abort.Token);
         await using Timer deadlines = new(_ => Jobs.CheckDeadlines(), null, DeadlineInterval, DeadlineInterval);
         Task heartbeats = StayInGroupAsync(cluster, member, stop);
@@ -120,6 +116,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
 
     private async Task StayInGroupAsync(KafkaCluster cluster, ShareGroupMember member, CancellationToken stop)
     {
+        while (!stop.IsCancellationRequested && !await AttemptAsync(PrepareAsync, stop)) await Task.Delay(Rounds.PauseMax, stop).Quietly();
         Rounds rounds = new();
         while (!stop.IsCancellationRequested)
         {
@@ -128,18 +125,23 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
             if (_hasHeartbeatFailed) rounds.OnFailure();
             await rounds.PauseAsync(pause, stop);
         }
+
+        async Task PrepareAsync()
+        {
+            using KafkaCluster own = new(dialer, timeout, stop); // Unlike the heartbeats, it ends at once.
+            await Prepare(own);
+        }
     }
 
     private async Task<TimeSpan> HeartbeatAsync(KafkaCluster cluster, ShareGroupMember member)
     {
-        if (!member.HasJoined && options.Order is { } order) await order.RequireAsync(cluster, warn);
         TimeSpan pause = await member.HeartbeatAsync();
         _heartbeatMissedAt = Deadline.In(ProblemDelay);
         if (!member.HasJoined) return pause;
 
         // Before the first fetch, which may already bring a suspect.
         await GroupSettings.RefreshAsync(cluster);
-        if (IsolatesSuspects) Jobs.SetDeliveryLimit(GroupSettings.DeliveryLimit);
+        if (options.HasHandler) Jobs.SetDeliveryLimit(GroupSettings.DeliveryLimit);
         if (ReferenceEquals(_assignment, member.Assignment)) return pause;
         _assignment = member.Assignment;
         _lookups.Wake();

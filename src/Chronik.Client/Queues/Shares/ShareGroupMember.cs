@@ -7,7 +7,7 @@ namespace Chronik.Client;
 internal sealed record ShareAssignment(Guid TopicId, IReadOnlyList<int> Partitions);
 
 /// <summary>A member of a share group (KIP-932) that reads one topic. Handles one call at a time.</summary>
-internal sealed class ShareGroupMember(KafkaCluster cluster, string group, string topic, string? name, NewGroupCheck? check)
+internal sealed class ShareGroupMember(KafkaCluster cluster, string group, string topic, string? name)
 {
     private const short Version = 1;
     private const int LeaveEpoch = -1;
@@ -28,7 +28,6 @@ internal sealed class ShareGroupMember(KafkaCluster cluster, string group, strin
     /// <exception cref="ClientException">The coordinator refuses the member.</exception>
     public async Task<TimeSpan> HeartbeatAsync()
     {
-        if (check is not null && !HasJoined) await check.BeforeJoinAsync(_coordinator, cluster.Stop);
         ShareGroupHeartbeatRequest request = new() { GroupId = group, MemberId = Id, MemberEpoch = _epoch };
         if (_epoch == 0) request.SubscribedTopicNames = [topic];
         _epoch = 0; // After a failure the member joins again, because a lost answer may have had an assignment.
@@ -41,7 +40,6 @@ internal sealed class ShareGroupMember(KafkaCluster cluster, string group, strin
         HasJoined = true;
         if (answer.Assignment is { } assignment)
             Assignment = assignment.TopicPartitions is [var first, ..] ? new(first.TopicId, first.Partitions) : new(default, []);
-        if (check is not null && Assignment.Partitions.Count > 0) await check.BeforeFetchAsync(_coordinator, cluster.Stop);
         return TimeSpan.FromMilliseconds(answer.HeartbeatIntervalMs);
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Chronik.Model;
 
 namespace Chronik.Metadata;
 
@@ -34,9 +35,7 @@ internal static class ConfigValues
 
     public static double Double(string value) => double.Parse(value.Trim(), NumberStyles.Float, CultureInfo.InvariantCulture);
 
-    /// <summary>The items of a list, trimmed, without empty ones.</summary>
-    public static string[] List(string value) =>
-        value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+    public static string[] List(string value) => QueueKeys.ItemsOf(value);
 
     public static Func<string, string?> Range(long min, long max = long.MaxValue) => value =>
     {

@@ -60,7 +60,7 @@ internal sealed class ConsumeCommand(Runner run)
         if (_share.GroupOf(session, topics, [_from, _group, _partitions, _print.Filter]) is { } shareGroup)
         {
             await new ShareReading(session, topics[0], output, _share.AnswerOf(session))
-                .RunAsync(shareGroup, session.Get(_count), isEndless: session.Get(_follow));
+                .RunAsync(shareGroup, _share.ConfiguresGroup(session), session.Get(_count), isEndless: session.Get(_follow));
             return;
         }
 

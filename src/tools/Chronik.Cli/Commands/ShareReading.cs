@@ -5,8 +5,8 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Cli;
 
 /// <summary>Reads a topic as a member of a share group. Prints each record, and then accepts, rejects or releases it.</summary>
-/// <remarks>A consumer fetches in the background. Each record that the broker has locked for this member is one of its jobs.</remarks>
-internal sealed class ShareReading(Session session, string topic, RecordOutput output, JobAnswer answer)
+/// <remarks>The member fetches in the background. Each record that the broker has locked for this member is one of its jobs.</remarks>
+internal sealed class ShareReading(Session session, string topic, RecordOutput output, JobAnswer answer) : IReadProblems
 {
     private const int RecordsAtOnce = 100;
 
@@ -18,45 +18,42 @@ internal sealed class ShareReading(Session session, string topic, RecordOutput o
     private bool _hasPrinted;
 
     /// <summary>With --release, records stay locked until the member leaves. Otherwise the broker would redeliver them at once.</summary>
-    private bool IsPeeking => answer == JobAnswer.Release;
+    private bool IsPeeking => answer == JobAnswer.Return;
 
     /// <param name="maxRecords">How many records to print; null for all.</param>
     /// <param name="isEndless">Whether to wait when the group has no record for this member.</param>
-    public async Task RunAsync(string group, long? maxRecords, bool isEndless)
+    public async Task RunAsync(string group, bool configuresGroup, long? maxRecords, bool isEndless)
     {
         if (IsPeeking && (isEndless || maxRecords is not (> 0 and <= int.MaxValue)))
-            throw CommandException.Usage("--release uses up one delivery of each record: limit them with -n, and leave out --follow");
+            throw CommandException.Usage("--release holds the records until the end: limit them with -n, and leave out --follow");
         await session.Cluster.TopicAsync(topic);
         int recordsAtOnce = IsPeeking ? (int)maxRecords!.Value : RecordsAtOnce;
-        ShareOptions options = new(topic, group, recordsAtOnce, ShareOptions.DefaultMaxLockTime) { MaxTotal = maxRecords };
-        ShareConsumer consumer = new(session.Dialer, session.Timeout, options, Warn, OnConsumerFailure);
-        using CancellationTokenSource stop = new();
-        Task running = consumer.RunAsync(stop.Token);
+        ShareOptions options =
+            new(topic, group, recordsAtOnce, ShareOptions.DefaultMaxLockTime) { MaxTotal = maxRecords, ConfiguresGroup = configuresGroup };
+        QueueMember member = new(session.Dialer, options, this, session.Timeout);
         try
         {
-            await ReadAsync(consumer, isEndless);
+            await ReadAsync(member, isEndless);
         }
         finally
         {
-            await stop.CancelAsync();
-            await running;
+            await member.StopAsync();
         }
 
-        if (!_hasPrinted && !isEndless && !output.HasEnough)
-            session.PrintNote($"{group} has no record at the moment. If it is new, share.auto.offset.reset has decided where it begins.");
+        if (!_hasPrinted && !isEndless && !output.HasEnough) session.PrintNote($"{group} has no record at the moment.");
     }
 
-    private async Task ReadAsync(ShareConsumer consumer, bool isEndless)
+    private async Task ReadAsync(QueueMember member, bool isEndless)
     {
         while (!output.HasEnough && !session.Stop.IsCancellationRequested)
         {
             if (_failure is { } failure) throw failure;
-            bool isDrained = consumer.IsDrained; // Read before TryTake, so that a record that arrives in between is not missed.
+            bool isDrained = member.IsDrained; // Read before TryTake, so that a record that arrives in between is not missed.
             if (isDrained) ResetRetries();
-            if (consumer.Jobs.TryTake(out Task changed) is { } job)
+            if (member.TryTake(out Task changed) is { } job)
             {
                 Print(job.Record);
-                if (!IsPeeking) consumer.Jobs.FinishJob(job, answer);
+                if (!IsPeeking) member.Jobs.FinishJob(job, answer);
                 ResetRetries();
             }
             else if (isDrained && !isEndless) return;
@@ -75,7 +72,7 @@ internal sealed class ShareReading(Session session, string topic, RecordOutput o
         _hasPrinted = true;
     }
 
-    private void Warn(string problem) => session.Terminal.Errors.WriteLine($"chronik: {problem}");
+    public void Warn(string problem) => session.Terminal.Errors.WriteLine($"chronik: {problem}");
 
     private void ResetRetries()
     {
@@ -83,7 +80,7 @@ internal sealed class ShareReading(Session session, string topic, RecordOutput o
     }
 
     /// <summary>Stores a failure that is permanent or has lasted too long. <see cref="ReadAsync"/> then throws it.</summary>
-    private void OnConsumerFailure(Exception failure)
+    public void Report(Exception failure)
     {
         bool hasTimedOut = failure is ClientException { IsTemporary: true };
         lock (_retries)
