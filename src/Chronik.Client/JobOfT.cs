@@ -1,6 +1,3 @@
-using System.Collections.ObjectModel;
-using System.Text;
-
 namespace Chronik.Client;
 
 /// <summary>A record of a queue or of a broadcast, as its handler gets it.</summary>
@@ -26,11 +23,17 @@ public sealed class Job<T>
     /// <exception cref="InvalidOperationException"><see cref="HasValue"/> is false.</exception>
     public T Value => HasValue ? field : throw new InvalidOperationException($"The record has no value. Check {nameof(HasValue)} first.");
 
-    /// <summary>The key, read as UTF-8; null if the record has none.</summary>
+    /// <summary>The key, read as UTF-8; null if the record has none. Other bytes become U+FDD0 and their hexadecimal digits.</summary>
     public string? Key { get; init; }
 
-    /// <summary>The headers, read as UTF-8. If the record repeats a name, this has its last value.</summary>
-    public IReadOnlyDictionary<string, string> Headers { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+    /// <summary>The key as it was written.</summary>
+    public byte[]? KeyBytes { get => RecordText.BytesOf(Key); init => Key = RecordText.Of(value); }
+
+    /// <summary>The headers, as text like that of a key. If the record repeats a name, this has its last value.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get => field ??= TextHeaders.ReadAll(HeaderBytes); init; }
+
+    /// <summary>The headers as they were written: in order, with repeated names and null values.</summary>
+    public IReadOnlyList<KeyValuePair<string, byte[]?>> HeaderBytes { get; init; } = [];
 
     /// <summary>The record's time; null if it has no valid one.</summary>
     public DateTimeOffset? Timestamp { get; init; }
@@ -52,8 +55,8 @@ public sealed class Job<T>
         {
             Topic = topic,
             Position = new(record.Partition, record.Offset),
-            Key = record.Key is null ? null : Encoding.UTF8.GetString(record.Key),
-            Headers = TextHeaders.ReadAll(ResentHeader.Remove(record.Headers)),
+            Key = RecordText.Of(record.Key),
+            HeaderBytes = ResentHeader.Remove(record.Headers),
             Timestamp = record.Time,
             DeliveryCount = deliveryCount,
         };

@@ -1,9 +1,8 @@
-using System.Text;
 using Chronik.Client;
 
 namespace Chronik.Testing;
 
-/// <summary>A record that a test has read from a topic.</summary>
+/// <summary>A record that a test has read from a topic. Bytes that are not UTF-8 show as U+FDD0 and hexadecimal digits.</summary>
 public sealed class BrokerRecord
 {
     private readonly ReadRecord _record;
@@ -17,10 +16,10 @@ public sealed class BrokerRecord
     public long Offset => _record.Offset;
 
     /// <summary>The key, read as UTF-8; null if the record has none.</summary>
-    public string? Key => TextOf(_record.Key);
+    public string? Key => RecordText.Of(_record.Key);
 
     /// <summary>The value, read as UTF-8; null in a record that deletes its key.</summary>
-    public string? Value => TextOf(_record.Value);
+    public string? Value => RecordText.Of(_record.Value);
 
     /// <summary>The key as it was written.</summary>
     public byte[]? KeyBytes => _record.Key;
@@ -36,6 +35,4 @@ public sealed class BrokerRecord
 
     /// <summary>Returns a line for a test's output.</summary>
     public override string ToString() => $"partition {Partition}, offset {Offset}: {Key ?? "(no key)"} = {Value ?? "(no value)"}";
-
-    private static string? TextOf(byte[]? bytes) => bytes is null ? null : Encoding.UTF8.GetString(bytes);
 }

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using System.Text;
+using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
@@ -18,8 +18,7 @@ internal static class Sender
     public static async Task<long> SendAsync(TestNode broker, string topic, int partition, string? key, string value)
     {
         byte[] batch = new RecordBatchBuilder().Add(
-            DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), key is null ? null : Encoding.UTF8.GetBytes(key),
-            Encoding.UTF8.GetBytes(value)).Build();
+            DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), RecordText.BytesOf(key), RecordText.Strict.GetBytes(value)).Build();
         ProduceRequest request = new()
         {
             Acks = -1,

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Client;
@@ -9,7 +8,7 @@ internal sealed class KeyValues(KeyReaderPool readers, ClientValues values)
 {
     public async Task<Versioned<T>?> GetAsync<T>(string topic, string key, CancellationToken cancel)
     {
-        byte[] bytes = Encoding.UTF8.GetBytes(key);
+        byte[] bytes = RecordText.BytesOf(key);
         KeyPage page = await readers.ReadAsync(topic, reader => reader.LastAsync(bytes), cancel).ConfigureAwait(false);
         if (RecordsOf(page) is [.., { Record: { Value: not null } last }]) return Deserialize<T>(topic, last, page.Version);
 
@@ -21,7 +20,7 @@ internal sealed class KeyValues(KeyReaderPool readers, ClientValues values)
     public async IAsyncEnumerable<Versioned<T>> GetHistoryAsync<T>(
         string topic, string key, long fromVersion, [EnumeratorCancellation] CancellationToken cancel)
     {
-        byte[] bytes = Encoding.UTF8.GetBytes(key);
+        byte[] bytes = RecordText.BytesOf(key);
         (int, long)? place = null;
         do
         {

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 
 namespace Chronik.Client;
 
@@ -20,7 +19,7 @@ internal sealed class AwaitedRecord(string topic, SendOptions options, ClientTel
         {
             Schedule = Scheduling.Of(options.DeliverAt, options.ScheduleId, options.CancelledId);
             KeyValuePair<string, byte[]?>[] headers = Begin(traces, Activity.Current?.Context ?? default, options.CopyHeaders());
-            SetRecord(options.Key is null ? null : Encoding.UTF8.GetBytes(options.Key), values.Write(value), headers, timestamp: null);
+            SetRecord(options.KeyBytes, values.Write(value), headers, timestamp: null);
         }
         catch (Exception e)
         {
@@ -37,7 +36,7 @@ internal sealed class AwaitedRecord(string topic, SendOptions options, ClientTel
     protected override Exception ExceptionOf(WriteFailure failure)
     {
         if (failure.Conflict is { } conflict && ExpectedVersion is { } expected)
-            return new VersionConflictException(topic, Encoding.UTF8.GetString(Record.Key!.Value.Span), expected, conflict.Actual);
+            return new VersionConflictException(topic, RecordText.Of(Record.Key!.Value.Span), expected, conflict.Actual);
         string outcome = failure.MayBeWritten ? "The record may be written or not." : "The record is not written.";
         return new ChronikException($"{outcome} {failure.Problem}", failure.Cause)
         {

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Chronik.Client;
@@ -8,52 +7,87 @@ namespace Chronik.Client;
 /// Reads JSON as one type. By itself, System.Text.Json ignores the discriminator when it is asked for a derived type, and so turns a
 /// cancelled order into a placed one. Thread-safe.
 /// </summary>
-internal sealed class JsonValueReader(JsonSerializerOptions json, Type wanted)
+internal sealed class JsonValueReader
 {
-    private readonly JsonTypeInfo _own = JsonTypes.Get(json, wanted);
-    private readonly TypeFamily[] _families = [.. BaseTypes.Of(wanted).Select(type => TypeFamily.Of(json, type)).OfType<TypeFamily>()];
+    private readonly JsonContracts _contracts;
+    private readonly Type _wanted;
+    private readonly JsonTypeInfo _own;
+    private readonly JsonShape _shape;
+    private readonly TypeFamily[] _families;
+    private readonly Dictionary<Type, JsonShape> _relatives;
+    private readonly JsonShape[] _siblings;
 
-    /// <summary>The metadata with which to read these bytes. Without a discriminator, they count as the wanted type.</summary>
-    /// <exception cref="SiblingException">The discriminator names another type.</exception>
-    /// <exception cref="JsonException">It names no known type.</exception>
-    public JsonTypeInfo MetadataFor(ReadOnlySpan<byte> bytes)
+    public JsonValueReader(JsonContracts contracts, Type wanted)
+    {
+        (_contracts, _wanted, _own) = (contracts, wanted, JsonTypes.Get(contracts.Json, wanted));
+        TypeFamily? declared = TypeFamily.Declared(contracts.Plain, wanted);
+        TypeFamily[] above = TypeFamily.DeclaredAbove(contracts.Plain, wanted);
+        Type[] roots = above.Length == 0 && JsonTypes.IsObject(_own) ? [.. BaseTypes.Of(wanted).Where(BaseTypes.IsOwn)] : [];
+        IEnumerable<Type> below = declared is null && JsonTypes.IsObject(_own) ? BaseTypes.Below(wanted) : [];
+        IEnumerable<Type> beside = roots.SelectMany(root => BaseTypes.Below(root, wanted.Assembly).Append(root))
+            .Where(one => declared is null || !one.IsAssignableTo(wanted));
+        TypeFamily inferred = TypeFamily.Infer(
+            contracts.Plain, wanted, below.Concat(roots.Length == 0 ? [] : beside.Prepend(wanted)).Where(one => !one.IsAbstract));
+        _families = [.. above.Prepend(declared).Append(inferred.Members.Length == 0 ? null : inferred).OfType<TypeFamily>()];
+
+        _shape = new(contracts.Exact(wanted));
+        _relatives = _families.SelectMany(family => family.Members).Select(member => member.DerivedType).Distinct()
+            .Where(one => JsonTypes.Find(contracts.Json, one) is not null)
+            .ToDictionary(one => one, one => new JsonShape(contracts.Exact(one)));
+        bool isView = above.Length > 0 && !above.Any(family => family.Members.Any(one => one.DerivedType.IsAssignableTo(wanted)));
+        _siblings = isView ? [] : [.. _relatives.Values.Where(one => !one.Info.Type.IsAssignableTo(wanted) && !one.Info.Type.IsAbstract)];
+        object? ownTag = _families.Select(family => family.TagOf(wanted)).FirstOrDefault(tag => tag is not null);
+        if (above.Length > 0 || roots.Length > 0) DerivedName = $"{ownTag ?? TypeFamily.NameOf(wanted)}";
+    }
+
+    /// <summary>The type's tag, or else its name; null if the type has no base, and so no siblings.</summary>
+    public string? DerivedName { get; }
+
+    /// <exception cref="SiblingException">The value has another type with the same base.</exception>
+    /// <exception cref="JsonException">The value has no known type.</exception>
+    public T? Read<T>(ReadOnlySpan<byte> bytes)
+    {
+        JsonTypeInfo info = MetadataFor(ref bytes);
+        return info is JsonTypeInfo<T> own ? JsonSerializer.Deserialize(bytes, own) : (T?)JsonSerializer.Deserialize(bytes, info);
+    }
+
+    private JsonTypeInfo MetadataFor(ref ReadOnlySpan<byte> bytes)
     {
         Type? sibling = null;
         string? unknown = null;
+        Range? ignored = null;
         foreach (TypeFamily family in _families)
         {
-            if (family.FindTag(bytes, json) is not { } tag) continue;
-            if (_own.PolymorphismOptions is { } own && HasTag(own, family.Discriminator, tag)) return _own;
+            if (_shape.FindTag(bytes, family.Discriminator, out Range place) is not { } tag) continue;
             Type? actual = family.TypeOf(tag);
-            if (actual?.IsAssignableTo(wanted) == true) return MetadataOf(actual, family);
+            if (actual?.IsAssignableTo(_wanted) == true && _relatives.TryGetValue(actual, out JsonShape? shape))
+            {
+                return JsonTypes.IsObject(shape.Info)
+                    ? shape.Accept(ref bytes, place)
+                    : JsonTypes.Find(_contracts.Json, family.Root) ?? shape.Info;
+            }
 
-            if (IsViewOf(actual, family)) continue;
-            if (actual is not null) sibling = actual;
-            else unknown = $"The value's {family.Discriminator} is \"{tag}\", which no [JsonDerivedType] on a base of {wanted} names.";
+            bool isOwn = family.Root == _wanted && !family.IsInferred;
+            if (isOwn && DerivedName is null) return _own; // The application's options decide about an unknown tag.
+            if (!isOwn && IsViewOf(actual, family)) ignored = place;
+            else if (actual is not null) sibling = actual;
+            else unknown = $"The value's {family.Discriminator} is \"{tag}\", which names no known relative of {_wanted}. "
+                + "[JsonDerivedType] on the base gives a type its name.";
         }
 
-        if (sibling is not null) throw new SiblingException(sibling, wanted);
-        return unknown is null ? _own : throw new JsonException(unknown);
+        if (sibling is not null) throw new SiblingException(sibling, _wanted);
+        if (unknown is not null) throw new JsonException(unknown);
+        if (_wanted.IsAbstract || _own.TypeClassifier is not null) return _own;
+        if (ignored is null && _siblings.Length > 0) _shape.ThrowIfAnotherFitsBetter(bytes, _siblings);
+        return _shape.Accept(ref bytes, ignored);
     }
 
     /// <summary>A type that its base does not list has no tag. It is a view of its listed ancestor, or without one, of any type.</summary>
     private bool IsViewOf(Type? actual, TypeFamily family)
     {
+        if (family.IsInferred) return DerivedName is null || _families.Length > 1;
         Type[] tagged = [.. family.Members.Where(member => member.TypeDiscriminator is not null).Select(member => member.DerivedType)];
-        if (tagged.Any(one => one.IsAssignableTo(wanted))) return false;
-        return actual is null || actual.IsAssignableFrom(wanted) || !tagged.Any(one => one.IsAssignableFrom(wanted));
-    }
-
-    private static bool HasTag(JsonPolymorphismOptions options, string discriminator, object tag) =>
-        options.TypeDiscriminatorPropertyName == discriminator && options.DerivedTypes.Any(one => tag.Equals(one.TypeDiscriminator));
-
-    /// <summary>A base refuses other names that begin with $, such as $schema. So it reads only if the type cannot skip the tag.</summary>
-    private JsonTypeInfo MetadataOf(Type actual, TypeFamily family)
-    {
-        JsonTypeInfo info = actual == wanted ? _own : JsonTypes.Get(json, actual);
-        bool skipsTag = info is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null }
-            && (info.UnmappedMemberHandling ?? json.UnmappedMemberHandling) == JsonUnmappedMemberHandling.Skip
-            && json.ReferenceHandler is null;
-        return skipsTag ? info : family.Base ?? info;
+        if (tagged.Any(one => one.IsAssignableTo(_wanted))) return false;
+        return actual is null || actual.IsAssignableFrom(_wanted) || !tagged.Any(one => one.IsAssignableFrom(_wanted));
     }
 }

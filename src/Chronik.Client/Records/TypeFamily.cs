@@ -5,47 +5,46 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Chronik.Client;
 
-/// <summary>A polymorphic base, with the derived types that its discriminator names.</summary>
-/// <param name="Base">Null if the options have metadata only for the derived types.</param>
-internal sealed record TypeFamily(JsonTypeInfo? Base, string Discriminator, JsonDerivedType[] Members)
+/// <summary>A base type, with the derived types that its discriminator names. The value of a discriminator is called a tag.</summary>
+internal sealed record TypeFamily(Type Root, string Discriminator, JsonDerivedType[] Members, bool IsInferred = false)
 {
-    /// <summary>Null if the type is not polymorphic.</summary>
-    public static TypeFamily? Of(JsonSerializerOptions json, Type type)
+    public const string DefaultDiscriminator = "$type";
+
+    /// <summary>The family that the application has declared for this base; null if there is none.</summary>
+    /// <param name="plain">The application's options, without the changes of <see cref="JsonContracts"/>.</param>
+    public static TypeFamily? Declared(JsonSerializerOptions plain, Type root)
     {
-        try
-        {
-            if (!json.TryGetTypeInfo(type, out JsonTypeInfo? info)) return FromAttributes(type);
-            return info.PolymorphismOptions is { } own
-                ? new(info, own.TypeDiscriminatorPropertyName, [.. own.DerivedTypes])
-                : null;
-        }
-        catch (Exception e) when (e is NotSupportedException or InvalidOperationException)
-        {
-            return null; // A base that is unfit for JSON does not keep its derived types from working.
-        }
+        JsonPolymorphismOptions? declared = JsonTypes.Find(plain, root) is { } info ? info.PolymorphismOptions : FromAttributes(root);
+        return declared is null ? null : new(root, declared.TypeDiscriminatorPropertyName, [.. declared.DerivedTypes.Select(Tagged)]);
+
+        // No reader could recognize a derived type without a tag.
+        JsonDerivedType Tagged(JsonDerivedType one) =>
+            one.TypeDiscriminator is null && one.DerivedType != root && JsonTypes.Find(plain, one.DerivedType) is { } derived
+            && JsonTypes.IsObject(derived) ? new(one.DerivedType, NameOf(one.DerivedType)) : one;
     }
 
-    /// <summary>The discriminator of a value, as a string or an int; null if it has none.</summary>
-    /// <exception cref="JsonException">The bytes are no JSON.</exception>
-    public object? FindTag(ReadOnlySpan<byte> bytes, JsonSerializerOptions json)
-    {
-        JsonReaderOptions syntax = new()
-        {
-            AllowTrailingCommas = json.AllowTrailingCommas,
-            CommentHandling = json.ReadCommentHandling,
-            MaxDepth = json.MaxDepth,
-        };
-        Utf8JsonReader reader = new(bytes, syntax);
-        if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject) return null;
-        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
-        {
-            bool isTag = reader.ValueTextEquals(Discriminator);
-            reader.Read();
-            if (isTag) return reader.TokenType == JsonTokenType.Number ? reader.GetInt32() : reader.GetString();
-            reader.Skip();
-        }
+    public static TypeFamily[] DeclaredAbove(JsonSerializerOptions plain, Type type) =>
+        [.. BaseTypes.Of(type).Select(root => Declared(plain, root)).OfType<TypeFamily>()];
 
-        return null;
+    /// <summary>A family of those types that can have a tag. A type keeps the tag that it has in a declared family above.</summary>
+    public static TypeFamily Infer(JsonSerializerOptions plain, Type root, IEnumerable<Type> types)
+    {
+        TypeFamily? above = DeclaredAbove(plain, root).FirstOrDefault();
+        string discriminator = above?.Discriminator ?? DefaultDiscriminator;
+        IEnumerable<JsonDerivedType> members = types.Distinct()
+            .Where(one => JsonTypes.Find(plain, one) is { } info && JsonTypes.IsObject(info)
+                && info.Properties.All(property => property.Name != discriminator))
+            .Select(one => MemberOf(one, above?.TagOf(one) ?? NameOf(one)));
+        return new(root, discriminator, [.. members.DistinctBy(one => one.TypeDiscriminator)], IsInferred: true);
+    }
+
+    /// <summary>The simple name of a type, or its full name if a relative has the same simple one.</summary>
+    public static string NameOf(Type type)
+    {
+        if (type.IsGenericType) return $"{type.Name.Split('`')[0]}({string.Join(",", type.GenericTypeArguments.Select(NameOf))})";
+        bool hasTwin = BaseTypes.Of(type).SelectMany(root => BaseTypes.Below(root, type.Assembly))
+            .Any(one => one != type && one.Name == type.Name);
+        return hasTwin ? type.FullName! : type.Name;
     }
 
     /// <summary>Null for an unknown tag.</summary>
@@ -56,18 +55,25 @@ internal sealed record TypeFamily(JsonTypeInfo? Base, string Discriminator, Json
         return null;
     }
 
-    private static TypeFamily? FromAttributes(Type type)
+    /// <summary>A string or an int; null if the type has no tag here.</summary>
+    public object? TagOf(Type type) => Array.Find(Members, member => member.DerivedType == type).TypeDiscriminator;
+
+    /// <summary>For generated metadata that has only the derived types.</summary>
+    private static JsonPolymorphismOptions? FromAttributes(Type root)
     {
-        JsonDerivedType[] members = [.. type.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false).Select(MemberOf)];
-        if (members.Length == 0) return null;
-        JsonPolymorphicAttribute? own = type.GetCustomAttribute<JsonPolymorphicAttribute>(inherit: false);
-        return new(null, own?.TypeDiscriminatorPropertyName ?? "$type", members);
+        JsonPolymorphismOptions options = new()
+        {
+            TypeDiscriminatorPropertyName = root.GetCustomAttribute<JsonPolymorphicAttribute>(false)?.TypeDiscriminatorPropertyName,
+        };
+        foreach (JsonDerivedTypeAttribute one in root.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false))
+            options.DerivedTypes.Add(MemberOf(one.DerivedType, one.TypeDiscriminator));
+        return options.DerivedTypes.Count == 0 ? null : options;
     }
 
-    private static JsonDerivedType MemberOf(JsonDerivedTypeAttribute attribute) => attribute.TypeDiscriminator switch
+    private static JsonDerivedType MemberOf(Type type, object? tag) => tag switch
     {
-        string text => new(attribute.DerivedType, text),
-        int number => new(attribute.DerivedType, number),
-        _ => new(attribute.DerivedType),
+        string text => new(type, text),
+        int number => new(type, number),
+        _ => new(type),
     };
 }

@@ -14,11 +14,11 @@ internal static class TextHeaders
     public static string? Find(KeyValuePair<string, byte[]?>[] headers, string name) =>
         Array.FindLast(headers, header => header.Key == name).Value is { } bytes ? Encoding.UTF8.GetString(bytes) : null;
 
-    public static IReadOnlyDictionary<string, string> ReadAll(KeyValuePair<string, byte[]?>[] headers)
+    public static IReadOnlyDictionary<string, string> ReadAll(IReadOnlyList<KeyValuePair<string, byte[]?>> headers)
     {
-        if (headers.Length == 0) return ReadOnlyDictionary<string, string>.Empty;
+        if (headers.Count == 0) return ReadOnlyDictionary<string, string>.Empty;
         Dictionary<string, string> texts = [];
-        foreach ((string name, byte[]? value) in headers) texts[name] = Encoding.UTF8.GetString(value ?? []);
+        foreach ((string name, byte[]? value) in headers) texts[name] = RecordText.Of(value) ?? "";
         return texts;
     }
 }

@@ -3,10 +3,8 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Actor.Setup;
-using Akka.Event;
 using Chronik.Client;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
+using Chronik.Server.Configuration;
 
 namespace Chronik.Hosting;
 
@@ -16,44 +14,31 @@ internal sealed class FormatSetup<T>(T value) : Setup
     public T Value => value;
 }
 
-/// <summary>
-/// Converts keys and values to bytes with the application's serializer for their type, or for a base of it. Without one, uses the
-/// <see cref="ValueFormat"/>.
-/// </summary>
+/// <summary>Adds the application's asynchronous serializers to the <see cref="ClientValues"/>. Thread-safe.</summary>
 internal sealed class RecordFormat
 {
-    // All actors of a system share one, so that each warning appears once.
-    private static readonly ConditionalWeakTable<ActorSystem, ValueFormat> ValuesOfSystems = [];
+    // All actors of a system share the contracts of its types.
+    private static readonly ConditionalWeakTable<ActorSystem, ClientValues> ValuesOfSystems = [];
 
-    private readonly ConcurrentDictionary<Type, object?> _serializers = new();
-    private readonly ActorSystemSetup? _setup;
-    private readonly IServiceProvider? _services;
-    private readonly ValueFormat _values;
+    private readonly ConcurrentDictionary<Type, Untyped?> _serializers = new();
+    private readonly IServiceProvider _services;
+    private readonly ClientValues _values;
 
     public RecordFormat(ActorSystem system)
     {
-        _setup = system.Settings.Setup;
-        JsonSerializerOptions? json = Find<JsonSerializerOptions>();
-        _values = ValuesOfSystems.GetValue(system, own => new(json) { Warn = problem => own.Log.Escaping().Warning("{0}", problem) });
+        SetupServices setup = new(system.Settings.Setup);
+        _services = setup;
+        _values = ValuesOfSystems.GetValue(system, _ => new(setup.Find<JsonSerializerOptions>(), setup));
     }
 
-    public RecordFormat(IServiceProvider services, JsonSerializerOptions? json)
-    {
-        _services = services;
-        ILogger? log = services.GetService<ILoggerFactory>()?.CreateLogger(QueueWorker.LogCategory).Escaping();
-        _values = new(json) { Warn = problem => log?.Warn(problem) };
-    }
-
-    private BaseSerializers<IAsyncRecordSerializer<object>> BaseSerializers => field ??= new(CreateUntyped);
+    public RecordFormat(IServiceProvider services, JsonSerializerOptions? json) => (_services, _values) = (services, new(json, services));
 
     public ValueTask<byte[]?> WriteAsync<T>(T? value, in RecordContext context)
     {
         if (value is null) return default;
-        object? serializer = SerializerOf<T>();
-        if (serializer is IAsyncRecordSerializer<T> asyncSerializer) return asyncSerializer.SerializeAsync(value, context)!;
-        if (serializer is IRecordSerializer<T> own) return new(own.Serialize(value));
-        if (BaseSerializers.Of(ValueFormat.DeclaredTypeOf(value)) is { } inherited) return inherited.SerializeAsync(value, context)!;
-        return new(_values.Write(value));
+        Untyped? serializer = SerializerOf(typeof(T)) ?? SerializerOf(ValueFormat.DeclaredTypeOf(value));
+        if (serializer is null) return new(_values.Write(value, context.IsKey));
+        return serializer.SerializeAsync(value, context)!;
     }
 
     /// <exception cref="SiblingException">The value has another type with the same base.</exception>
@@ -61,54 +46,75 @@ internal sealed class RecordFormat
     public ValueTask<T?> ReadAsync<T>(byte[]? bytes, in RecordContext context)
     {
         if (bytes is null) return default;
-        object? serializer = SerializerOf<T>();
-        if (serializer is IAsyncRecordSerializer<T> asyncSerializer) return asyncSerializer.DeserializeAsync(bytes, context)!;
-        if (serializer is IRecordSerializer<T> own) return new(own.Deserialize(bytes));
-        return BaseSerializers.Of(typeof(T)) is { } inherited ? ReadAsync<T>(inherited, bytes, context) : new(_values.Read<T>(bytes));
+        if (SerializerOf(typeof(T)) is { } serializer) return ReadAsync<T>(serializer, bytes, context);
+        return new(_values.Read<T>(bytes, context.IsKey));
     }
 
-    /// <summary>Warns of members that may be lost, if the type is read as JSON.</summary>
-    public void WarnOfLosses<T>()
+    /// <exception cref="ChronikStartException">Values of the type cannot be read.</exception>
+    public void Validate<T>()
     {
-        if (SerializerOf<T>() is null && BaseSerializers.Of(typeof(T)) is null) _values.WarnOfLossesOnce(typeof(T));
+        if (SerializerOf(typeof(T)) is null) _values.Validate<T>();
     }
 
-    /// <summary>The serializer of exactly this type, of either kind.</summary>
-    public object? SerializerOf<T>() => _serializers.GetOrAdd(
-        typeof(T), static (_, format) => format.Find<IAsyncRecordSerializer<T>>() ?? (object?)format.Find<IRecordSerializer<T>>(), this);
+    /// <inheritdoc cref="ClientValues.DerivedNameOf"/>
+    public string? DerivedNameOf<T>() => SerializerOf(typeof(T)) switch
+    {
+        null => _values.DerivedNameOf<T>(),
+        Untyped<T> => null,
+        _ => TypeFamily.NameOf(typeof(T)),
+    };
 
-    private async ValueTask<T?> ReadAsync<T>(IAsyncRecordSerializer<object> inherited, byte[] bytes, RecordContext context)
+    private async ValueTask<T?> ReadAsync<T>(Untyped serializer, byte[] bytes, RecordContext context)
     {
         try
         {
-            return SiblingException.ThrowUnless<T>(await inherited.DeserializeAsync(bytes, context).ConfigureAwait(false));
+            return SiblingException.ThrowUnless<T>(await serializer.DeserializeAsync(bytes, context).ConfigureAwait(false));
         }
-        catch (Exception e) when (e is not SiblingException && _values.TryReadExact(bytes, out T? plain))
+        catch (Exception e)
+            when (e is not SiblingException && serializer is not Untyped<T> && _values.Format.TryReadExact(bytes, out T? plain))
         {
             return plain;
         }
     }
 
-    private object? CreateUntyped(Type type) => Activator.CreateInstance(typeof(Untyped<>).MakeGenericType(type), this);
+    /// <summary>Null if the type has no serializer, or if its nearest one is synchronous.</summary>
+    private Untyped? SerializerOf(Type type) => _serializers.GetOrAdd(type, Find, _services);
 
-    /// <summary>Looks in the actor system's setup or, without an actor system, in the application's services.</summary>
-    private T? Find<T>()
-        where T : class => _setup is null
-            ? (T?)_services!.GetService(typeof(T))
-            : _setup.Get<FormatSetup<T>>().GetOrElse(null!)?.Value;
-
-    private sealed class Untyped<TBase>(RecordFormat format) : IAsyncRecordSerializer<object>, IBaseSerializer
-        where TBase : class
+    private static Untyped? Find(Type type, IServiceProvider services)
     {
-        private readonly object? _serializer = format.SerializerOf<TBase>();
+        foreach (Type one in BaseTypes.ForSerializer(type))
+        {
+            if (services.GetService(typeof(IAsyncRecordSerializer<>).MakeGenericType(one)) is { } serializer)
+                return (Untyped?)Activator.CreateInstance(typeof(Untyped<>).MakeGenericType(one), serializer);
+            if (services.GetService(typeof(IRecordSerializer<>).MakeGenericType(one)) is not null) break;
+        }
 
-        public bool Exists => _serializer is not null;
+        return null;
+    }
 
-        public ValueTask<byte[]> SerializeAsync(object value, RecordContext context) => format.WriteAsync((TBase)value, context)!;
+    /// <summary>Lets the application's serializer of one type take and give plain objects.</summary>
+    private abstract class Untyped
+    {
+        public abstract ValueTask<byte[]> SerializeAsync(object value, RecordContext context);
 
-        public async ValueTask<object> DeserializeAsync(ReadOnlyMemory<byte> bytes, RecordContext context) =>
-            _serializer is IAsyncRecordSerializer<TBase> own
-                ? await own.DeserializeAsync(bytes, context).ConfigureAwait(false)
-                : ((IRecordSerializer<TBase>)_serializer!).Deserialize(bytes.Span);
+        public abstract ValueTask<object?> DeserializeAsync(byte[] bytes, RecordContext context);
+    }
+
+    private sealed class Untyped<T>(IAsyncRecordSerializer<T> serializer) : Untyped
+    {
+        public override ValueTask<byte[]> SerializeAsync(object value, RecordContext context) =>
+            serializer.SerializeAsync((T)value, context);
+
+        public override async ValueTask<object?> DeserializeAsync(byte[] bytes, RecordContext context) =>
+            await serializer.DeserializeAsync(bytes, context).ConfigureAwait(false);
+    }
+
+    private sealed class SetupServices(ActorSystemSetup setup) : IServiceProvider
+    {
+        public T? Find<T>()
+            where T : class => setup.Get<FormatSetup<T>>().GetOrElse(null!)?.Value;
+
+        public object? GetService(Type serviceType) =>
+            typeof(SetupServices).GetMethod(nameof(Find))!.MakeGenericMethod(serviceType).Invoke(this, null);
     }
 }

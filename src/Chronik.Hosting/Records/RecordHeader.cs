@@ -1,4 +1,4 @@
-using System.Text;
+using Chronik.Client;
 
 namespace Chronik.Hosting;
 
@@ -7,13 +7,13 @@ namespace Chronik.Hosting;
 /// <param name="Value">The header's bytes; null if it has no value.</param>
 public sealed record RecordHeader(string Name, byte[]? Value)
 {
-    /// <summary>The value, read as UTF-8.</summary>
-    public string? Text => Value is null ? null : Encoding.UTF8.GetString(Value);
+    /// <summary>The value, read as UTF-8. Other bytes become U+FDD0 and their hexadecimal digits.</summary>
+    public string? Text => RecordText.Of(Value);
 
     /// <summary>Creates a header with a text.</summary>
     /// <param name="name">The header's name.</param>
     /// <param name="text">The value. It is written as UTF-8.</param>
-    public static RecordHeader Of(string name, string text) => new(name, Encoding.UTF8.GetBytes(text));
+    public static RecordHeader Of(string name, string text) => new(name, RecordText.BytesOf(text));
 
     /// <summary>Compares the names and the bytes.</summary>
     public bool Equals(RecordHeader? other) =>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
+using System.Text;
 using Chronik.Client;
 
 namespace Chronik.Hosting;
@@ -59,7 +60,7 @@ internal sealed record FailedRecord(byte[]? Key, byte[]? Value, IReadOnlyList<Re
         .. Headers,
         RecordHeader.Of(SubscriptionHeaders.Group, group),
         RecordHeader.Of(SubscriptionHeaders.Attempts, attempts.ToString(CultureInfo.InvariantCulture)),
-        RecordHeader.Of(SubscriptionHeaders.Error, cause[..Math.Min(cause.Length, CauseMax)]),
+        new(SubscriptionHeaders.Error, Encoding.UTF8.GetBytes(cause, 0, Math.Min(cause.Length, CauseMax))), // May cut a rune.
     ]);
 
     public ValueTask<byte[]?> SerializeAsync(RecordFormat format, RecordContext part) => new(part.IsKey ? Key : Value);

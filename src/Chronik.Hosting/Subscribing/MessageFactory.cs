@@ -9,7 +9,11 @@ internal abstract class MessageFactory
     /// <exception cref="Exception">The key or the value cannot be read.</exception>
     public abstract ValueTask<object> CreateAsync(RecordFormat format, MessageParts parts);
 
-    public abstract void WarnOfLosses(RecordFormat format);
+    /// <summary>Throws if the key's or the value's type can never be read.</summary>
+    public abstract void Validate(RecordFormat format);
+
+    /// <inheritdoc cref="ClientValues.DerivedNameOf"/>
+    public abstract string? DerivedNameOf(RecordFormat format);
 }
 
 /// <summary>A fetched record, with everything else that its message needs.</summary>
@@ -24,7 +28,9 @@ internal readonly record struct MessageParts(
 internal sealed class MessageFactory<T> : MessageFactory
     where T : class
 {
-    public override void WarnOfLosses(RecordFormat format) => format.WarnOfLosses<T>();
+    public override void Validate(RecordFormat format) => format.Validate<T>();
+
+    public override string? DerivedNameOf(RecordFormat format) => format.DerivedNameOf<T>();
 
     public override async ValueTask<object> CreateAsync(RecordFormat format, MessageParts parts)
     {
@@ -33,6 +39,7 @@ internal sealed class MessageFactory<T> : MessageFactory
         T? value = await format.ReadAsync<T>(record.Value, parts.Value).ConfigureAwait(false);
         return new Received<T>(parts.Topic, record.Partition, record.Offset, key, value)
         {
+            KeyBytes = record.Key,
             Headers = parts.Headers.ToArray(),
             Timestamp = record.Time,
             DeliveryCount = parts.DeliveryCount,
@@ -44,11 +51,13 @@ internal sealed class MessageFactory<T> : MessageFactory
 internal sealed class MessageFactory<TKey, T> : MessageFactory
     where T : class
 {
-    public override void WarnOfLosses(RecordFormat format)
+    public override void Validate(RecordFormat format)
     {
-        format.WarnOfLosses<TKey>();
-        format.WarnOfLosses<T>();
+        format.Validate<TKey>();
+        format.Validate<T>();
     }
+
+    public override string? DerivedNameOf(RecordFormat format) => format.DerivedNameOf<T>();
 
     public override async ValueTask<object> CreateAsync(RecordFormat format, MessageParts parts)
     {
@@ -58,6 +67,7 @@ internal sealed class MessageFactory<TKey, T> : MessageFactory
         T? value = await format.ReadAsync<T>(record.Value, parts.Value).ConfigureAwait(false);
         return new Received<TKey, T>(parts.Topic, record.Partition, record.Offset, key, value)
         {
+            KeyBytes = record.Key,
             Headers = parts.Headers.ToArray(),
             Timestamp = record.Time,
             DeliveryCount = parts.DeliveryCount,

@@ -31,7 +31,7 @@ internal sealed class MessageReader
     {
         _siblings = new SiblingLog($"group {group}", topic, inform);
         (_topic, _group, _messages, _format, _traces) = (topic, group, messages, format, traces);
-        messages.WarnOfLosses(format);
+        messages.Validate(format);
     }
 
     public MessageReader(ActorSystem system, string topic, string group, MessageFactory messages)

@@ -8,7 +8,7 @@ namespace Chronik.Hosting;
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">The partition.</param>
 /// <param name="Offset">The offset of the record.</param>
-/// <param name="Key">The key as text; null if the record has none.</param>
+/// <param name="Key">The key as text; null if the record has none. If it is not UTF-8: U+FDD0 and its hexadecimal digits.</param>
 /// <param name="Value">The value; null if the record deletes its key.</param>
 public sealed record Received<T>(string Topic, int Partition, long Offset, string? Key, T? Value)
     where T : class
@@ -24,6 +24,9 @@ public sealed record Received<T>(string Topic, int Partition, long Offset, strin
 
     /// <summary>How often a share group has delivered the record, from 1 on; null in a consumer group.</summary>
     public int? DeliveryCount { get; init; }
+
+    /// <summary>The key as it was written.</summary>
+    public byte[]? KeyBytes { get; init; }
 
     /// <summary>The record's headers, in order.</summary>
     public IReadOnlyList<RecordHeader> Headers { get; init; } = [];
@@ -65,6 +68,9 @@ public sealed record Received<TKey, T>(string Topic, int Partition, long Offset,
 
     /// <summary>How often a share group has delivered the record, from 1 on; null in a consumer group.</summary>
     public int? DeliveryCount { get; init; }
+
+    /// <summary>The key as it was written.</summary>
+    public byte[]? KeyBytes { get; init; }
 
     /// <summary>The record's headers, in order.</summary>
     public IReadOnlyList<RecordHeader> Headers { get; init; } = [];

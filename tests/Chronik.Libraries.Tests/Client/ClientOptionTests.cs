@@ -76,7 +76,7 @@ public sealed partial class ClientOptionTests
     [InlineData(typeof(Rich), null)]
     [InlineData(typeof(Shape), null)]
     [InlineData(typeof(List<IDisposable>), "System.IDisposable is abstract")]
-    [InlineData(typeof((int, string)), "IncludeFields")]
+    [InlineData(typeof((int, string)), null)]
     [InlineData(typeof(Unmatched), "matches no property")]
     [InlineData(typeof(Hidden), "constructor")]
     [InlineData(typeof(KeyValuePair<string, Action>), "System.Action has no form")]
@@ -123,9 +123,9 @@ public sealed partial class ClientOptionTests
 
     internal sealed class Hidden
     {
-        private Hidden()
-        {
-        }
+        private Hidden(int number) => Number = number;
+
+        public int Number { get; }
     }
 
     [JsonSerializable(typeof(Rich))]

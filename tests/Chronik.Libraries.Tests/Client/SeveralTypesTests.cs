@@ -100,11 +100,11 @@ public sealed class SeveralTypesTests(BrokerFixture broker)
     }
 
     [Fact]
-    public async Task A_queue_of_Hosting_names_a_lost_member_at_its_start()
+    public async Task A_queue_of_Hosting_does_not_start_with_a_type_that_cannot_be_read()
     {
-        await using WorkerApp app = await WorkerApp.StartAsync(services =>
-            services.AddChronikQueue<Invoice>(Servers, "invoices", "invoices", (_, _, _) => Task.CompletedTask));
-        Assert.Contains(app.Log.Lines, line => line.Contains("Invoice.Total is not read", StringComparison.Ordinal));
+        Task start = WorkerApp.StartAsync(services =>
+            services.AddChronikQueue<ValueTypeTests.Stock>(Servers, "stocks", "stocks", (_, _, _) => Task.CompletedTask));
+        Assert.Contains("Stock.Counts", (await Assert.ThrowsAsync<ChronikStartException>(() => start)).Message);
     }
 
     private sealed class Idle<T> : IJobHandler<T>

@@ -1,10 +1,11 @@
+using System.Collections.ObjectModel;
+using System.Runtime.Serialization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Chronik.Hosting;
-using Chronik.Hosting.Tests;
+using Chronik.Server.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Chronik.Client.Tests;
 
@@ -57,22 +58,10 @@ internal sealed class SealedNotes : JsonConverter<Note>
     public override void Write(Utf8JsonWriter writer, Note value, JsonSerializerOptions options) => throw new TimeoutException();
 }
 
-internal sealed class Shelf
-{
-    private readonly List<int> _items = [];
-
-    public IReadOnlyList<int> Books => _items;
-}
-
-internal sealed class Invoice
-{
-    public int Total { get; private set; }
-}
-
 /// <summary>How values are written and read. None of these tests connects.</summary>
 public sealed partial class ValueTypeTests
 {
-    private readonly KeptLog _log = new();
+    private static readonly ClientValues Usual = Values(_ => { });
 
     [Theory]
     [InlineData("""{"$type":"placed","order":"1"}""", typeof(OrderPlaced))]
@@ -147,13 +136,10 @@ public sealed partial class ValueTypeTests
     }
 
     [Fact]
-    public void A_type_that_its_base_does_not_list_reads_records_as_a_view_but_its_sender_is_warned()
+    public void A_type_that_its_base_does_not_list_reads_records_as_a_view_but_cannot_be_sent()
     {
         Assert.Equal(new("1"), Read<OrderView>(Values(), """{"$type":"placed","order":"1"}"""));
-        List<string> warnings = [];
-        ValueFormat format = new(new(JsonSerializerDefaults.Web)) { FindsBaseClass = true, Warn = warnings.Add };
-        foreach (object value in (object[])[new OrderPlaced("1"), new OrderView("2"), new OrderView("3")]) format.Write(value);
-        Assert.Contains($"{typeof(OrderView)} are written without a discriminator", Assert.Single(warnings));
+        AssertRefused(new OrderView("2"), "[JsonDerivedType(typeof(OrderView)");
     }
 
     [Fact]
@@ -161,44 +147,188 @@ public sealed partial class ValueTypeTests
         Assert.Throws<TimeoutException>(() => Read<Note>(Values(json => json.Converters.Add(new SealedNotes())), "{}"));
 
     [Fact]
-    public void A_view_of_a_private_list_is_named() => Assert.Contains(
-        "Shelf.Books is not read", Assert.Single(JsonTypes.LossesOf(JsonSerializerOptions.Web, typeof(Shelf))));
-
-    [Theory]
-    [InlineData(typeof(Invoice), "Invoice.Total is not read")]
-    [InlineData(typeof(List<Invoice>), "Invoice.Total is not read")]
-    [InlineData(typeof(Parcel), "Parcel.Weight is not written")]
-    [InlineData(typeof(Basket), "Basket.Items is not read")]
-    [InlineData(typeof(Guarded), "Guarded.Items is not read")]
-    [InlineData(typeof(Page), "Page.Total is not written")]
-    [InlineData(typeof(Stack<int>), "reverse order")]
-    [InlineData(typeof(Opaque), "only private data")]
-    [InlineData(typeof(Sound), null)]
-    [InlineData(typeof(OrderEvent), null)]
-    [InlineData(typeof(ClientOptionTests.Rich), null)]
-    public void Members_that_would_be_lost_are_named_once(Type type, string? loss)
+    public void Values_that_version_0_6_wrote_whole_keep_their_bytes()
     {
-        foreach (Generated? context in (Generated?[])[null, Generated.Default])
-        {
-            List<string> warnings = [];
-            ValueFormat format = new(new(JsonSerializerDefaults.Web) { TypeInfoResolver = context }) { Warn = warnings.Add };
-            format.WarnOfLossesOnce(type);
-            format.WarnOfLossesOnce(type);
-            if (loss is null) Assert.Empty(warnings);
-            else Assert.Contains(loss, Assert.Single(warnings));
-        }
+        AssertWritten(new Note("a"), """{"text":"a"}""");
+        AssertWritten(new Box<Note>(new("a")), """{"item":{"text":"a"}}""");
+        AssertWritten(new Box<OrderPlaced>(new("1")), """{"item":{"order":"1"}}""");
+        AssertWritten(new OrderPlaced("1"), """{"$type":"placed","order":"1"}""");
+        AssertWritten<OrderEvent>(new OrderCancelled("1"), """{"$type":2,"order":"1"}""");
+        AssertWritten<IAnimal>(new Cat(), """{"kind":"cat"}""");
+        AssertWritten(new Invoice(25), """{"total":25}""");
+        AssertWritten(new { Id = 1, Pair = KeyValuePair.Create("a", 2) }, """{"id":1,"pair":{"key":"a","value":2}}""");
+        Assert.Equal("[1,2]"u8.ToArray(), Values().Write(Enumerable.Range(1, 2)));
+        Assert.Equal("""{"text":"a","level":1}""".Length, Values().Write(new UrgentNote("a", 1), isKey: true)!.Length);
     }
 
     [Fact]
-    public void The_start_and_the_first_send_warn_of_a_loss_but_go_on()
+    public void Records_of_version_0_6_stay_readable()
+    {
+        Assert.Equal(25, Read<Invoice>(Values(), """{"total":25}""").Total);
+        Assert.Equal(0, Read<Parcel>(Values(), "{}").Weight);
+        Assert.Equal(new("a", 1), Read<UrgentNote>(Values(), """{"level":1,"text":"a"}"""));
+        Assert.Equal(new("a"), Read<Note>(Values(), """{"$schema":"note.json","$type":"other","text":"a"}"""));
+    }
+
+    [Fact]
+    public void Each_writer_adds_the_discriminator()
+    {
+        AssertWritten(new Cat(), """{"kind":"cat"}""");
+        AssertWritten(new Started(1), """{"$type":"Started","id":1}""");
+        AssertWritten<IStep>(new Ended(1, "done"), """{"$type":"Ended","id":1,"result":"done"}""");
+        AssertWritten(new Wrapped<int>(1), """{"$type":"Wrapped(Int32)","item":1}""");
+        AssertWritten<Fee>(new FlatFee(25), """{"$type":"FlatFee","cents":25}""");
+        AssertWritten(new Box<Note>(new UrgentNote("a", 1)), """{"item":{"$type":"UrgentNote","level":1,"text":"a"}}""");
+        AssertWritten(new Box<OrderPlaced>(new GiftPlaced("1")), """{"item":{"$type":"gift","order":"1"}}""");
+        Assert.Equal("""{"$type":2,"order":"1"}"""u8.ToArray(), new ValueFormat(json: null).Write(new OrderCancelled("1")));
+        ClientValues generated = Values(json => json.TypeInfoResolver = DerivedOnly.Default);
+        Assert.Equal("""{"$type":2,"order":"1"}"""u8.ToArray(), generated.Write(new OrderCancelled("1")));
+    }
+
+    [Fact]
+    public void Siblings_without_attributes_are_told_apart()
     {
         ClientValues values = Values();
-        values.Validate<Invoice>();
-        Assert.Contains("Invoice.Total", Assert.Single(_log.Lines));
-        values.Write(new Invoice());
-        values.Write(new { Anonymous = 1, Pair = KeyValuePair.Create("a", DateTime.UnixEpoch) });
-        for (int i = 0; i < 2; i++) values.Write(new Parcel { Weight = i });
-        Assert.Contains("Parcel.Weight", Assert.Single(_log.Lines.Skip(1)));
+        Assert.Throws<SiblingException>(() => values.TryRead(values.Write(new Ended(1, "done")), out Started? _));
+        Assert.Throws<SiblingException>(() => values.TryRead(values.Write(new Twins.Started(1)), out Twins.Inner.Started? _));
+        Assert.Throws<JsonException>(() => Read<Started>(values, """{"$type":"System.IO.FileInfo","id":1}"""));
+        Assert.Throws<JsonException>(() => Read<IStep>(values, """{"$type":"System.IO.FileInfo"}"""));
+
+        // Without a discriminator, a member of the sibling is proof. A missing member is not, so such a job becomes a letter.
+        Assert.Throws<SiblingException>(() => Read<Started>(values, """{"id":1,"result":"done"}"""));
+        Assert.Throws<JsonException>(() => Read<Ended>(values, """{"id":1}"""));
+        Assert.Equal(new(1), Read<Started>(values, """{"id":1,"added":2}"""));
+    }
+
+    [Fact]
+    public void Only_types_with_siblings_have_a_derived_name()
+    {
+        ClientValues values = Values();
+        Assert.Equal(
+            ("placed", "2", "Started", "CardPayment"),
+            (values.DerivedNameOf<OrderPlaced>(), values.DerivedNameOf<OrderCancelled>(), values.DerivedNameOf<Started>(),
+                values.DerivedNameOf<CardPayment>()));
+        Assert.Null(values.DerivedNameOf<OrderEvent>() ?? values.DerivedNameOf<Note>() ?? values.DerivedNameOf<Payment>()
+            ?? values.DerivedNameOf<string>() ?? values.DerivedNameOf<List<int>>() ?? values.DerivedNameOf<IStep>());
+    }
+
+    [Fact]
+    public void A_value_that_would_not_arrive_is_refused_with_its_member_and_the_cure()
+    {
+        AssertRefused(new Box<object>(25), "Box`1.Item", "JsonElement");
+        AssertRefused(new Box<Stack<int>>(new([1, 2])), "Box`1.Item", "reverse order");
+        AssertRefused(new Box<List<int>>(new Page { Total = 25 }), "Page.Total", "[JsonIgnore]");
+        AssertRefused(new Box<Opaque>(new(25)), "Opaque.cents", "[JsonInclude]");
+        AssertRefused(new Box<Note>(new("\ud83d")), "Note.Text", "surrogate");
+        AssertRefused(new List<Box<double>> { new(double.NaN) }, "Box`1.Item", "[JsonNumberHandling]");
+        AssertRefused(new Box<IStep>(new Wrapped<int>(1)), "Box`1.Item", "[JsonDerivedType");
+        AssertRefused(new Stock(new() { [new("tea")] = 1 }), "Stock.Counts", "JsonConverter");
+        AssertRefused(new Box<ReadOnlyCollection<int>>(new([1])), "Box`1.Item", "cannot be created");
+        AssertRefused(new Defaulted { Tries = 0 }, "Defaulted.Tries");
+        AssertRefused(new Secret(), "Secret.Password", "[JsonIgnore]");
+        AssertRefused(new Renamed(), "Renamed.OrderId", "[JsonPropertyName(\"order_id\")]");
+        Assert.ThrowsAny<ArgumentException>(() => Values().Write("\ud83d"));
+    }
+
+    [Fact]
+    public void A_type_that_can_never_be_read_fails_the_start()
+    {
+        ClientValues values = Values();
+        Assert.Contains("Stock.Counts", Assert.Throws<ChronikStartException>(values.Validate<Stock>).Message);
+        Assert.Throws<ChronikStartException>(values.Validate<Box<ReadOnlyCollection<int>>>);
+        Assert.Throws<ChronikStartException>(values.Validate<Renamed>);
+        Assert.Throws<ChronikStartException>(values.Validate<ByContract>);
+        values.Validate<Box<IReadOnlySet<string>>>();
+        values.Validate<Fee>();
+        values.Validate<IStep>();
+    }
+
+    [Theory]
+    [InlineData(typeof(Invoice), true)]
+    [InlineData(typeof(Parcel), true)]
+    [InlineData(typeof(Sound), true)]
+    [InlineData(typeof(Box<Dictionary<Guid, IReadOnlyList<(int, Note, RecordPosition?)>>>), true)]
+    [InlineData(typeof(Box<OrderEvent[]>), true)]
+    [InlineData(typeof(Box<object>), false)]
+    [InlineData(typeof(Opaque), false)]
+    public void Ordinary_types_are_not_read_back(Type type, bool alwaysArrives)
+    {
+        JsonContracts contracts = new(new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull });
+        Assert.Equal(alwaysArrives, JsonTypes.AlwaysArrives(contracts.Exact(type)));
+    }
+
+    [Fact]
+    public void What_the_application_leaves_out_stays_out()
+    {
+        AssertWritten(new Sound(), """{"items":[],"computed":0}""");
+        Assert.Equal("{}"u8.ToArray(), Values(json => json.IgnoreReadOnlyProperties = true).Write(new Invoice(25)));
+    }
+
+    [Fact]
+    public void Generated_metadata_is_completed_too()
+    {
+        ClientValues values = Values(json => json.TypeInfoResolver = Generated.Default);
+        Assert.Equal(25, Trip(new Invoice(25)).Total);
+        Assert.Equal(25, Trip(new Parcel { Weight = 25 }).Weight);
+        Assert.Equal([25], Trip(new Sound { Items = { 25 } }).Items);
+        Assert.Contains("UrgentNote", Assert.Throws<JsonException>(() => Trip(new Box<Note>(new UrgentNote("a", 1)))).Message);
+
+        T Trip<T>(T value) => Read<T>(values, Encoding.UTF8.GetString(values.Write(value)!));
+    }
+
+    [Fact]
+    public void Bytes_of_another_kind_are_unreadable()
+    {
+        string message = Assert.Throws<JsonException>(() => Read<Invoice>(Values(), """{"sum":25}""")).Message;
+        Assert.Matches("sum.*Invoice.*total", message);
+        Assert.Contains("schema registry", Assert.Throws<JsonException>(() => Read<Invoice>(Values(), "\0\0\0\0\u00012")).Message);
+        Assert.False(ValueFormat.MayBeTemporary(Assert.Throws<FormatException>(() => Values().TryRead([0xFF], out string? _))));
+    }
+
+    [Theory]
+    [InlineData("\uFEFF")]
+    [InlineData("\0\0\0\0\u0007")]
+    public void JSON_may_follow_a_byte_order_mark_or_the_id_of_a_schema(string prefix) =>
+        Assert.Equal(new("1"), Read<OrderPlaced>(Values(), prefix + """{"$type":"placed","order":"1"}"""));
+
+    [Theory]
+    [InlineData("""{ "$type" : "Started" , "id":1}""")]
+    [InlineData("""{"id":1 , "$type":"Started" }""")]
+    public void A_strict_reader_takes_an_inferred_discriminator(string json) =>
+        Assert.Equal(new(1), Read<Started>(Values(own => own.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow), json));
+
+    [Fact]
+    public void Each_key_and_header_has_its_own_text_that_gives_its_bytes_back()
+    {
+        Random random = new(1);
+        byte[][] parts = [[0], [0x41], [0xFF], [0xC3], [0xA4], "\uFDD0"u8.ToArray(), "\uFFFD"u8.ToArray(), "FF"u8.ToArray()];
+        for (int i = 0; i < 2000; i++)
+        {
+            byte[] key = [.. random.GetItems(parts, random.Next(4)).SelectMany(part => part)];
+            Job<string> job = Job<string>.Read(Values(), "t", new(0, 0, key, null, [new("h", null), new("h", key)], 0), 1);
+            SendOptions forwarded = new() { Key = JsonSerializer.Deserialize<string>(JsonSerializer.Serialize(job.Key)) };
+            forwarded.Headers["h"] = job.Headers["h"];
+            foreach (KeyValuePair<string, byte[]?> header in job.HeaderBytes) forwarded.HeaderBytes.Add(header);
+            Assert.Equal(key, job.KeyBytes);
+            Assert.Equal(key, forwarded.KeyBytes);
+            Assert.Equal([key, null, key], forwarded.CopyHeaders().Select(header => header.Value));
+        }
+
+        foreach (string text in (string[])["\uFDD0x", "\uFDD041", "\uFDD0ff", "\uFDD0F", "\uFDD0", "\ud83d"])
+            Assert.ThrowsAny<ArgumentException>(() => RecordText.BytesOf(text));
+    }
+
+    private static void AssertWritten<T>(T value, string json)
+    {
+        ClientValues values = Values();
+        Assert.Equal(json, Encoding.UTF8.GetString(values.Write(value)!));
+        Assert.Equal(json, Encoding.UTF8.GetString(values.Write(Read<T>(values, json))!));
+    }
+
+    private static void AssertRefused<T>(T value, params string[] words)
+    {
+        string message = Assert.Throws<JsonException>(() => Values().Write(value)).Message;
+        Assert.All(words, word => Assert.Contains(word, message));
     }
 
     private static T Read<T>(ClientValues values, string text)
@@ -207,12 +337,12 @@ public sealed partial class ValueTypeTests
         return value!;
     }
 
-    private ClientValues Values(Action<JsonSerializerOptions>? change = null)
+    private static ClientValues Values(Action<JsonSerializerOptions>? change = null)
     {
+        if (change is null) return Usual;
         JsonSerializerOptions json = new ChronikClientOptions().Json;
-        change?.Invoke(json);
-        IServiceCollection services = new ServiceCollection().AddLogging(logging => logging.AddProvider(_log));
-        return new(json, services.AddSingleton<IRecordSerializer<Payment>, PaymentSerializer>().BuildServiceProvider());
+        change(json);
+        return new(json, new ServiceCollection().AddSingleton<IRecordSerializer<Payment>, PaymentSerializer>().BuildServiceProvider());
     }
 
     [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
@@ -220,30 +350,60 @@ public sealed partial class ValueTypeTests
     [JsonDerivedType(typeof(Dog), "dog")]
     internal interface IAnimal;
 
+    internal interface IStep;
+
     internal sealed record Cat : IAnimal;
 
     internal sealed record Dog : IAnimal;
+
+    internal sealed record Started(int Id) : IStep;
+
+    internal sealed record Ended(int Id, string Result) : IStep;
+
+    internal sealed record Wrapped<T>(T Item) : IStep;
+
+    internal static class Twins
+    {
+        internal interface ITwin;
+
+        internal sealed record Started(int Id) : ITwin;
+
+        internal static class Inner
+        {
+            internal sealed record Started(int Id) : ITwin;
+        }
+    }
+
+    [JsonDerivedType(typeof(FlatFee))]
+    internal abstract record Fee;
+
+    internal sealed record FlatFee(int Cents) : Fee;
+
+    internal sealed record Box<T>(T Item);
+
+    internal readonly record struct Sku(string Value);
+
+    internal sealed record Stock(Dictionary<Sku, int> Counts);
 
     internal sealed record Checked(string To)
     {
         public string To { get; } = To ?? throw new ArgumentNullException(nameof(To));
     }
 
+    internal sealed class Invoice
+    {
+        public Invoice()
+        {
+        }
+
+        public Invoice(int total) => Total = total;
+
+        public int Total { get; private set; }
+    }
+
     internal sealed class Parcel
     {
         public int Weight;
-    }
-
-    internal sealed class Basket
-    {
-        public List<int> Items { get; } = [];
-    }
-
-    internal sealed class Guarded
-    {
-        private readonly List<int> _items = [];
-
-        public IReadOnlyList<int> Items => _items;
     }
 
     internal readonly struct Opaque(int cents)
@@ -258,35 +418,48 @@ public sealed partial class ValueTypeTests
 
     internal sealed class Sound
     {
-        [JsonInclude]
-        public int Included = 1;
-
         [JsonIgnore]
         public int Ignored = 1;
 
-        [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
-        public List<int> Filled { get; } = [];
+        [JsonIgnore]
+        public object Cache { get; } = new();
 
-        [JsonInclude]
-        public int Set { get; internal set; }
+        public List<int> Items { get; } = [];
 
-        public Checked? Bound { get; init; }
+        public int Computed => Items.Count;
+    }
 
-        public int Computed => Filled.Count;
+    internal sealed class Defaulted
+    {
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public int Tries { get; set; } = 3;
+    }
+
+    internal sealed class Secret
+    {
+        [Newtonsoft.Json.JsonIgnore]
+        public string? Password { get; set; }
+    }
+
+    internal sealed class Renamed
+    {
+        [Newtonsoft.Json.JsonProperty("order_id")]
+        public string? OrderId { get; set; }
+    }
+
+    [DataContract]
+    internal sealed class ByContract
+    {
+        [DataMember(Name = "order_id")]
+        public string? OrderId { get; set; }
     }
 
     [JsonSerializable(typeof(OrderCancelled))]
     internal sealed partial class DerivedOnly : JsonSerializerContext;
 
-    [JsonSerializable(typeof(List<Invoice>))]
+    [JsonSerializable(typeof(Invoice))]
     [JsonSerializable(typeof(Parcel))]
-    [JsonSerializable(typeof(Basket))]
-    [JsonSerializable(typeof(Guarded))]
-    [JsonSerializable(typeof(Page))]
-    [JsonSerializable(typeof(Stack<int>))]
-    [JsonSerializable(typeof(Opaque))]
     [JsonSerializable(typeof(Sound))]
-    [JsonSerializable(typeof(OrderEvent))]
-    [JsonSerializable(typeof(ClientOptionTests.Rich))]
+    [JsonSerializable(typeof(Box<Note>))]
     internal sealed partial class Generated : JsonSerializerContext;
 }
