@@ -10,6 +10,7 @@ internal sealed class JsonShape
 {
     private readonly HashSet<string> _names;
     private readonly string[] _expected;
+    private readonly byte[] _usualStart;
     private readonly JsonReaderOptions _syntax;
     private readonly bool _takesAnyName;
     private readonly bool _skipsTag;
@@ -26,8 +27,9 @@ internal sealed class JsonShape
             MaxDepth = json.MaxDepth,
         };
         _names = new(info.Properties.Select(one => one.Name), json.PropertyNameCaseInsensitive ? StringComparer.OrdinalIgnoreCase : null);
+        _usualStart = [.. "{\""u8, .. JsonEncodedText.Encode(_names.FirstOrDefault("")).EncodedUtf8Bytes, .. "\":"u8];
 
-        // Version 0.6 wrote no fields.
+        // Records of version 0.6 have no fields.
         _expected = [.. info.Properties.Where(one => one is { Get: not null, AttributeProvider: not FieldInfo }).Select(one => one.Name)];
         bool keepsUnknown = info.Properties.Any(one => one.IsExtensionData);
         _takesAnyName = keepsUnknown || !info.Properties.Any(StoredMember.IsSet);
@@ -61,7 +63,7 @@ internal sealed class JsonShape
     public JsonTypeInfo Accept(ref ReadOnlySpan<byte> bytes, Range? tag)
     {
         if (tag is { } place && !_skipsTag) bytes = (byte[])[.. bytes[..place.Start], .. bytes[place.End..]];
-        if (_takesAnyName) return Info;
+        if (_takesAnyName || bytes.StartsWith(_usualStart)) return Info;
         Utf8JsonReader reader = new(bytes, _syntax);
         Span<char> buffer = stackalloc char[128];
         string? other = null;

@@ -27,7 +27,8 @@ internal sealed class JsonValueWriter
         TypeFamily? family = Array.Find(above, one => one.TagOf(actual) is not null);
         bool isPolymorphic = TypeFamily.Declared(contracts.Plain, declared) is { } chosen
             && (chosen.TagOf(actual) is not null || (declared != actual && contracts.FallsBack(actual)));
-        if (named is not null && (isPolymorphic || named.ElementType is not null || (isKey && named.PolymorphismOptions is not null)))
+        if (named is not null && (isPolymorphic || named.ElementType is not null || (isKey && named.PolymorphismOptions is not null)
+            || (own is null && named.Kind == JsonTypeInfoKind.None && declared != typeof(object))))
         {
             _info = named;
         }

@@ -15,7 +15,7 @@ internal sealed class ValueFormat
     private readonly JsonContracts _contracts;
     private readonly ValueComparer _comparer;
     private readonly ConcurrentDictionary<Type, JsonValueReader> _readers = new();
-    private readonly ConcurrentDictionary<(Type Declared, Type Actual, bool IsKey), JsonValueWriter> _writers = new();
+    private readonly ConcurrentDictionary<(nint Declared, nint Actual, bool IsKey), JsonValueWriter> _writers = new();
 
     /// <param name="json">Null for the web's defaults.</param>
     public ValueFormat(JsonSerializerOptions? json)
@@ -38,9 +38,10 @@ internal sealed class ValueFormat
         if (value is string text) return isKey ? RecordText.BytesOf(text) : RecordText.Strict.GetBytes(text);
         if (value is byte[] bytes) return bytes;
         object boxed = value;
-        return _writers.GetOrAdd(
-            (typeof(T), boxed.GetType(), isKey),
-            static (key, format) => new(format._contracts, format._comparer, key.Declared, key.Actual, key.IsKey), this).Write(boxed);
+        (nint, nint, bool) key = (typeof(T).TypeHandle.Value, boxed.GetType().TypeHandle.Value, isKey); // Hashed faster than types.
+        if (!_writers.TryGetValue(key, out JsonValueWriter? writer))
+            _writers[key] = writer = new(_contracts, _comparer, typeof(T), boxed.GetType(), isKey);
+        return writer.Write(boxed);
     }
 
     /// <exception cref="SiblingException">The value has another type with the same base.</exception>

@@ -4,7 +4,6 @@ using System.Text.Json;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Chronik.Client;
-using Chronik.Server.Configuration;
 
 namespace Chronik.Hosting;
 
@@ -50,7 +49,7 @@ internal sealed class RecordFormat
         return new(_values.Read<T>(bytes, context.IsKey));
     }
 
-    /// <exception cref="ChronikStartException">Values of the type cannot be read.</exception>
+    /// <inheritdoc cref="ClientValues.Validate"/>
     public void Validate<T>()
     {
         if (SerializerOf(typeof(T)) is null) _values.Validate<T>();
