@@ -52,7 +52,10 @@ internal sealed class KeyValues(KeyReaderPool readers, ClientValues values)
         }
         catch (Exception e)
         {
-            throw new ChronikException($"{topic}-{record.Partition}: offset {record.Offset} cannot be read as {typeof(T)}: {e.Message}", e);
+            throw new ChronikException($"{topic}-{record.Partition}: offset {record.Offset} cannot be read as {typeof(T)}: {e.Message}", e)
+            {
+                IsTransient = ValueFormat.MayBeTemporary(e),
+            };
         }
     }
 }

@@ -8,7 +8,7 @@ public interface IRecordSerializer<T>
     /// <param name="value">A key or a value.</param>
     byte[] Serialize(T value);
 
-    /// <summary>Returns the key or value. An exception makes the record unreadable; a queue tries it again.</summary>
+    /// <summary>Returns the key or value. Throw FormatException for wrong bytes. Readers try again after other exceptions.</summary>
     /// <param name="bytes">The bytes of a key or a value.</param>
     T Deserialize(ReadOnlySpan<byte> bytes);
 }

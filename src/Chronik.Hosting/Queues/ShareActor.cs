@@ -32,7 +32,7 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
         ReadProblems problems =
             ActorReadProblems.Create(
                 Context.System, Context.GetLogger().Escaping(), options.Topic, options.Group, failed => parent.Tell(failed, self));
-        _messages = new MessageReader(Context.System, options.Topic, options.Group, messages);
+        _messages = MessageReader.ForActor(Context.System, options.Topic, options.Group, messages, problems);
         options = options with { WorkerName = IActorCluster.Of(Context.System).WorkerName, DerivedType = _messages.DerivedType };
         _member = _subscriptions.Parked.TryTake(parent.Path, options) ?? new(IActorCluster.Of(Context.System).Dialer, options, problems);
         _member.Problems = problems;

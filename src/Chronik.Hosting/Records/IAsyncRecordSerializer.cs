@@ -12,7 +12,7 @@ public interface IAsyncRecordSerializer<T>
     /// <param name="context">Where the bytes go.</param>
     ValueTask<byte[]> SerializeAsync(T value, RecordContext context);
 
-    /// <summary>Returns the key or value. An exception makes the record <see cref="Unreadable"/>; a queue tries it again.</summary>
+    /// <summary>Returns the key or value. Throw FormatException for wrong bytes. Readers try again after other exceptions.</summary>
     /// <param name="bytes">The bytes of a key or a value.</param>
     /// <param name="context">Where the bytes come from.</param>
     ValueTask<T> DeserializeAsync(ReadOnlyMemory<byte> bytes, RecordContext context);

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Client;
+using Chronik.Server.Configuration;
 
 namespace Chronik.Hosting;
 
@@ -43,6 +44,20 @@ internal sealed class MessageReader
 
     /// <inheritdoc cref="ShareOptions.DerivedType"/>
     public string? DerivedType => _messages.DerivedNameOf(_format);
+
+    /// <summary>Also reports a type that cannot be read, because a parent does not hear of a child that fails to start.</summary>
+    public static MessageReader ForActor(ActorSystem system, string topic, string group, MessageFactory messages, ReadProblems problems)
+    {
+        try
+        {
+            return new(system, topic, group, messages);
+        }
+        catch (ChronikStartException e)
+        {
+            problems.Report(e);
+            throw;
+        }
+    }
 
     /// <summary>Completes at once, unless a serializer awaits. Never fails.</summary>
     public async ValueTask<ReadMessage> ReadAsync(ReadRecord record, int? deliveryCount = null)

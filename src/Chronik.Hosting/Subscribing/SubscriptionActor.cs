@@ -40,8 +40,8 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         IActorRef parent = Context.Parent;
         IActorRef self = Self;
         ReadProblems problems = ActorReadProblems.Create(Context.System, _log, topic, group, failed => parent.Tell(failed, self));
+        _messages = MessageReader.ForActor(Context.System, topic, group, messages, problems);
         _consumer = new GroupConsumer(_cluster, topic, group, maxInFlight: 1, problems);
-        _messages = new MessageReader(Context.System, topic, group, messages);
         Receive<Ack>(ack =>
         {
             if (_awaitsAck && Record.Partition == ack.Partition && Record.Offset == ack.Offset) FinishRecord();

@@ -1,6 +1,7 @@
 using Chronik.Cli.Tests;
 using Chronik.Hosting;
 using Chronik.Hosting.Tests;
+using Chronik.Server.Configuration;
 using Chronik.Testing;
 
 namespace Chronik.Client.Tests;
@@ -57,6 +58,11 @@ public sealed class EachWayTests(BrokerFixture broker) : IClassFixture<BrokerFix
         await SendEventsAsync();
         Assert.Equal([$"{new OrderCancelled("sibling")}"], await Of(kind).TakeAsync<OrderCancelled>(Name, Name, 1));
     }
+
+    [Theory]
+    [MemberData(nameof(Way.WithHandlers), MemberType = typeof(Way))]
+    public async Task A_type_that_can_never_be_read_fails_the_start(string kind) => Assert.Contains(
+        "cannot be the value", (await Assert.ThrowsAsync<ChronikStartException>(() => Of(kind).TakeAsync<Action>(Name, Name, 1))).Message);
 
     [Fact]
     public async Task A_sibling_becomes_a_letter_in_a_group_without_a_type()
