@@ -14,7 +14,7 @@ public sealed class PageCommandTests(SecuredFixture broker) : IClassFixture<Secu
     }
 
     [Fact]
-    public Task The_command_consume_takes_a_job_from_a_queue() => FollowAsync("docs/build/queues.md", "Queues with other clients");
+    public Task The_command_consume_takes_a_job_from_a_queue() => FollowAsync("docs/build/queues.md", "Queues with actors and scripts");
 
     private async Task FollowAsync(string page, string heading)
     {

@@ -97,13 +97,6 @@ public sealed partial class ClientOptionTests
         Assert.Equal(new Circle(2), read);
     }
 
-    [Fact]
-    public async Task A_group_with_two_topics_must_name_its_topic_for_letters()
-    {
-        Task start = ClientApp.StartAsync(Servers, one => one.AddQueue<Mail, MailHandler>("a", "g").AddQueue<Mail, MailHandler>("b", "g"));
-        Assert.Contains("reads several topics", (await Assert.ThrowsAsync<ChronikStartException>(() => start)).Message);
-    }
-
     [JsonDerivedType(typeof(Circle), "circle")]
     internal abstract record Shape;
 

@@ -96,7 +96,7 @@ public sealed class SeveralTypesTests(BrokerFixture broker)
             Servers, "hosted-mixed", "hosted-mixed", (job, _, _) => Task.FromResult(first.TrySetResult(job.Value))));
         Assert.Equal(new("own"), await first.Task.WaitAsync(Eventually.Timeout));
         Assert.DoesNotContain(app.Log.Lines, line => line.Contains("unreadable", StringComparison.Ordinal));
-        await Eventually.TrueAsync(() => app.Log.Lines.Any(line => line.Contains("skips the records of hosted-mixed")));
+        await Eventually.TrueAsync(() => app.Log.Lines.Any(line => line.Contains("gets no record of hosted-mixed")));
     }
 
     [Fact]

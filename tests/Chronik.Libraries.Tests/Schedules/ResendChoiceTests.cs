@@ -98,7 +98,7 @@ public sealed class ResendChoiceTests(SecuredFixture broker) : LetterRig(broker)
 
     private Task<string> RecordsAsync() => Broker.OutputAsync($"consume {Jobs} --format %v|%h;");
 
-    private Task CommitAsync(string group) => Broker.OutputAsync($"group reset {group} --topic {Jobs} --to end --execute");
+    private Task CommitAsync(string group) => Broker.OutputAsync($"group reset {group} --topic {Jobs} --to end --kind consumer --execute");
 
     private async Task JoinAsAnotherClientAsync(KafkaCluster kafka, string kind)
     {

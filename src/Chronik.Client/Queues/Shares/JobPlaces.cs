@@ -87,6 +87,9 @@ internal sealed class JobPlaces(ShareOptions options, JobLocks locks, Suspects s
         return null;
     }
 
+    /// <summary>A job that was not for the application leaves room in MaxTotal.</summary>
+    public void Uncount() => _acquired--;
+
     public void Vacate(int places) => Running -= places;
 
     // A crash also costs the waiting jobs a delivery. So neither a suspect nor its neighbours should wait in the member.

@@ -160,6 +160,7 @@ internal sealed class JobQueue
         lock (_lock)
         {
             FreePlace(job);
+            _places.Uncount();
             End(job, JobAnswer.Accept, exception: null);
         }
     }
