@@ -22,7 +22,10 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
         };
         Traces traces = cluster.TracesOf(topic, group);
         SiblingLog siblings = new($"group {group}", topic, log.Inform);
-        QueueWorker worker = new(cluster.Dialer, share, job => new(Read(share, job, traces, siblings, handler)), log) { Telemetry = telemetry };
+        QueueWorker worker = new(cluster.Dialer, share, job => new(Read(share, job, traces, siblings, handler)), log)
+        {
+            Telemetry = telemetry,
+        };
         _types.Add(worker, new(cluster.Options.BootstrapServers, topic, group), typeof(T));
         return worker;
     }

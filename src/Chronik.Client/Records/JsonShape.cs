@@ -79,18 +79,23 @@ internal sealed class JsonShape
         throw new JsonException($"The JSON has members such as \"{other}\", but none of {Info.Type}: {string.Join(", ", _names)}.");
     }
 
-    /// <summary>For an object without a tag. Only a sibling's member lets a reader skip it: an absent one proves little.</summary>
-    public void ThrowIfAnotherFitsBetter(ReadOnlySpan<byte> bytes, JsonShape[] siblings)
+    /// <summary>For an object without a tag. It is skipped only if it has just the members of a sibling, not all ours.</summary>
+    /// <param name="areDeclared">False if the siblings only share a base. They may then never be sent to this topic.</param>
+    public void ThrowIfAnotherFitsBetter(ReadOnlySpan<byte> bytes, JsonShape[] siblings, bool areDeclared)
     {
         HashSet<string> names = new(_names.Comparer);
         Utf8JsonReader reader = new(bytes, _syntax);
         while (NextName(ref reader, out _)) names.Add(reader.GetString()!);
         if (!names.Overlaps(_names) && !siblings.Any(one => names.Overlaps(one._names))) return;
-        JsonShape best = siblings.Prepend(this).MinBy(one => (
-            names.Count(name => !one._names.Contains(name)), one._expected.Count(name => !names.Contains(name))))!;
+        string[] own = [.. names.Where(_names.Contains)];
+        bool isComplete = names.IsSupersetOf(_expected);
+        JsonShape best = siblings.Where(one => !isComplete || one._names.IsSupersetOf(own)).Prepend(this).MinBy(MisfitOf)!;
         if (best == this) return;
-        if (names.Any(name => best._names.Contains(name) && !_names.Contains(name))) throw new SiblingException(best.Info.Type, Info.Type);
+        if (areDeclared && MisfitOf(best) is (0, 0) && own.Length < names.Count) throw new SiblingException(best.Info.Type, Info.Type);
         throw new JsonException($"The value has no discriminator, and its members fit {best.Info.Type} better than {Info.Type}.");
+
+        (int Unknown, int Absent) MisfitOf(JsonShape shape) =>
+            (names.Count(name => !shape._names.Contains(name)), shape._expected.Count(name => !names.Contains(name)));
     }
 
     /// <summary>Moves to the next name of the outermost object.</summary>

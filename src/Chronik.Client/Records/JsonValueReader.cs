@@ -16,6 +16,7 @@ internal sealed class JsonValueReader
     private readonly TypeFamily[] _families;
     private readonly Dictionary<Type, JsonShape> _relatives;
     private readonly JsonShape[] _siblings;
+    private readonly bool _hasDeclaredBase;
 
     public JsonValueReader(JsonContracts contracts, Type wanted)
     {
@@ -34,6 +35,7 @@ internal sealed class JsonValueReader
         _relatives = _families.SelectMany(family => family.Members).Select(member => member.DerivedType).Distinct()
             .Where(one => JsonTypes.Find(contracts.Json, one) is not null)
             .ToDictionary(one => one, one => new JsonShape(contracts.Exact(one)));
+        _hasDeclaredBase = above.Length > 0;
         bool isView = above.Length > 0 && !above.Any(family => family.Members.Any(one => one.DerivedType.IsAssignableTo(wanted)));
         _siblings = isView ? [] : [.. _relatives.Values.Where(one => !one.Info.Type.IsAssignableTo(wanted) && !one.Info.Type.IsAbstract)];
         object? ownTag = _families.Select(family => family.TagOf(wanted)).FirstOrDefault(tag => tag is not null);
@@ -70,6 +72,7 @@ internal sealed class JsonValueReader
             bool isOwn = family.Root == _wanted && !family.IsInferred;
             if (isOwn && DerivedName is null) return _own; // The application's options decide about an unknown tag.
             if (!isOwn && IsViewOf(actual, family)) ignored = place;
+            else if (family.IsInferred && actual?.IsAssignableFrom(_wanted) == true) unknown = $"The value has the base type {actual}.";
             else if (actual is not null) sibling = actual;
             else unknown = $"The value's {family.Discriminator} is \"{tag}\", which names no known relative of {_wanted}. "
                 + "[JsonDerivedType] on the base gives a type its name.";
@@ -78,7 +81,7 @@ internal sealed class JsonValueReader
         if (sibling is not null) throw new SiblingException(sibling, _wanted);
         if (unknown is not null) throw new JsonException(unknown);
         if (_wanted.IsAbstract || _own.TypeClassifier is not null) return _own;
-        if (ignored is null && _siblings.Length > 0) _shape.ThrowIfAnotherFitsBetter(bytes, _siblings);
+        if (ignored is null && _siblings.Length > 0) _shape.ThrowIfAnotherFitsBetter(bytes, _siblings, _hasDeclaredBase);
         return _shape.Accept(ref bytes, ignored);
     }
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Chronik.Client;
 
-/// <summary>Says once for each type that a handler does not get its records. A wrong type would otherwise go unnoticed. Thread-safe.</summary>
+/// <summary>Names each type once whose records a handler does not get. A wrong type would otherwise go unnoticed. Thread-safe.</summary>
 /// <param name="reader">Such as "group billing".</param>
 internal sealed class SiblingLog(string reader, string topic, Action<string> inform)
 {

@@ -47,11 +47,11 @@ internal sealed record TypeFamily(Type Root, string Discriminator, JsonDerivedTy
         return hasTwin ? type.FullName! : type.Name;
     }
 
-    /// <summary>Null for an unknown tag.</summary>
+    /// <summary>Null for an unknown tag. A sender that knows a twin of a type writes its full name.</summary>
     public Type? TypeOf(object tag)
     {
         foreach (JsonDerivedType member in Members)
-            if (tag.Equals(member.TypeDiscriminator)) return member.DerivedType;
+            if (tag.Equals(member.TypeDiscriminator) || (IsInferred && tag.Equals(member.DerivedType.FullName))) return member.DerivedType;
         return null;
     }
 

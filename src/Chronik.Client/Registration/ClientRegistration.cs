@@ -1,4 +1,3 @@
-using Chronik.Model;
 using Chronik.Protocol.Clients;
 using Chronik.Server.Configuration;
 using Microsoft.Extensions.Configuration;

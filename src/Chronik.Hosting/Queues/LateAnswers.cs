@@ -6,7 +6,7 @@ namespace Chronik.Hosting;
 /// <summary>
 /// Collects the answers to jobs (records of a share group) after their subscription has stopped. When the application's actor fails with
 /// one job, its other jobs may still run in tasks. Their answers go to the stopped subscription, and so arrive here as Akka's dead letters.
-/// Some answers never come, so after a timeout the remaining jobs go back, without losing an attempt.
+/// Some answers never come, so after a timeout the remaining jobs are released for another delivery.
 /// </summary>
 internal sealed class LateAnswers : ReceiveActor, IWithTimers
 {
@@ -33,7 +33,11 @@ internal sealed class LateAnswers : ReceiveActor, IWithTimers
             jobs.Release(job => suspect is null || job == suspect, cause);
             if (jobs.IsEmpty) Context.Stop(Self);
         });
-        Receive<AnswersTimedOut>(_ => Context.Stop(Self));
+        Receive<AnswersTimedOut>(_ =>
+        {
+            jobs.Release(_ => true); // The task of such a job may have caused the failure.
+            Context.Stop(Self);
+        });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;

@@ -62,7 +62,16 @@ internal sealed class MessageFactory<TKey, T> : MessageFactory
     public override async ValueTask<object> CreateAsync(RecordFormat format, MessageParts parts)
     {
         ReadRecord record = parts.Record;
-        TKey? key = await format.ReadAsync<TKey>(record.Key, parts.Key).ConfigureAwait(false);
+        TKey? key;
+        try
+        {
+            key = await format.ReadAsync<TKey>(record.Key, parts.Key).ConfigureAwait(false);
+        }
+        catch (SiblingException e)
+        {
+            throw new FormatException($"The key has the type {e.Actual}, not {e.Wanted}."); // Only a value's type lets a reader skip.
+        }
+
         if (record.Key is null && key is not null) throw new FormatException("The record has no key, and the key's type cannot be null.");
         T? value = await format.ReadAsync<T>(record.Value, parts.Value).ConfigureAwait(false);
         return new Received<TKey, T>(parts.Topic, record.Partition, record.Offset, key, value)

@@ -119,6 +119,8 @@ public sealed partial class ClientOptionTests
         private Hidden(int number) => Number = number;
 
         public int Number { get; }
+
+        public static Hidden Of(int number) => new(number);
     }
 
     [JsonSerializable(typeof(Rich))]

@@ -194,8 +194,13 @@ public sealed partial class ValueTypeTests
         Assert.Throws<JsonException>(() => Read<Started>(values, """{"$type":"System.IO.FileInfo","id":1}"""));
         Assert.Throws<JsonException>(() => Read<IStep>(values, """{"$type":"System.IO.FileInfo"}"""));
 
-        // Without a discriminator, a member of the sibling is proof. A missing member is not, so such a job becomes a letter.
-        Assert.Throws<SiblingException>(() => Read<Started>(values, """{"id":1,"result":"done"}"""));
+        // Without a discriminator, only an exact fit with a declared sibling lets a reader skip. Other doubts make a letter.
+        Assert.Throws<JsonException>(() => Read<Started>(values, """{"id":1,"result":"done"}"""));
+        Assert.Equal(new Mailed("anna"), Read<Mailed>(values, """{"to":"anna","id":1,"source":"shop"}"""));
+        Assert.Equal(new Mailed("anna"), Read<Mailed>(values, $$"""{"$type":"{{typeof(Mailed).FullName}}","to":"anna"}"""));
+        Assert.Throws<JsonException>(() => values.TryRead(values.Write(new Mailed("anna")), out MailedView? _));
+        Assert.Throws<SiblingException>(() => Read<Opened>(values, """{"id":1,"reason":"late"}"""));
+        Assert.Throws<JsonException>(() => Read<Opened>(values, """{"id":1,"reason":"late","by":"anna"}"""));
         Assert.Throws<JsonException>(() => Read<Ended>(values, """{"id":1}"""));
         Assert.Equal(new(1), Read<Started>(values, """{"id":1,"added":2}"""));
     }
@@ -361,6 +366,22 @@ public sealed partial class ValueTypeTests
     internal sealed record Ended(int Id, string Result) : IStep;
 
     internal sealed record Wrapped<T>(T Item) : IStep;
+
+    internal interface ICommand;
+
+    internal record Mailed(string To) : ICommand;
+
+    internal sealed record MailedView(string To, int Tries) : Mailed(To);
+
+    internal sealed record Audited(int Id, string Source, string User) : ICommand;
+
+    [JsonDerivedType(typeof(Opened), "opened")]
+    [JsonDerivedType(typeof(Closed), "closed")]
+    internal abstract record Ticket(int Id);
+
+    internal sealed record Opened(int Id) : Ticket(Id);
+
+    internal sealed record Closed(int Id, string Reason) : Ticket(Id);
 
     internal static class Twins
     {

@@ -23,7 +23,7 @@ public sealed class AbortedRecordTests(BrokerFixture broker) : IClassFixture<Bro
         await using WorkerApp app = await ClientApp.StartAsync(
             _queue.Servers, chronik => chronik.AddQueue<string, Counter>(_queue.Name, _queue.Name, queue => queue.ConfigureGroup = false));
         await Eventually.TrueAsync(() => app.Log.Lines.Count(line => line.Contains(Counter.Done, StringComparison.Ordinal)) == 2);
-        Assert.Single(app.Log.Lines, line => line.Contains($"{_queue.Name} share.isolation.level=read_committed", StringComparison.Ordinal));
+        Assert.Single(app.Log.Lines, line => line.Contains("share.isolation.level=read_committed", StringComparison.Ordinal));
     }
 
     [Theory]

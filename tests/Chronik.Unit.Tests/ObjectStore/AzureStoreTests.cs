@@ -93,7 +93,7 @@ public sealed class AzureStoreTests
     {
         using FakeHttpServer server = new(_ => (200, "<html></html>"));
         using AzureStore store = Open($"{server.Address}account");
-        Assert.Contains("is a Blob service", Assert.Throws<ObjectStoreException>(() => store.List("", default)).Message);
+        Assert.Contains("a web page came", Assert.Throws<ObjectStoreException>(() => store.List("", default)).Message);
     }
 
     [Theory]
