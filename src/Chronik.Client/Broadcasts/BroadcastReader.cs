@@ -125,7 +125,7 @@ internal sealed class BroadcastReader : IWorker
 
     private ChronikException? OnCaughtUp()
     {
-        if (_whyBehind is not null) _log.LogInformation("The broadcast of {Topic} has caught up", _topic);
+        if (_whyBehind is not null && _jobs.WhyIncomplete is null) _log.LogInformation("The broadcast of {Topic} has caught up", _topic);
         _whyBehind = null;
         return _jobs.WhyIncomplete is { } problem ? new($"The broadcast of {_topic}: {problem}") : null;
     }

@@ -15,6 +15,7 @@ internal sealed class GroupSetup(ShareOptions queue, Action<string> warn)
     private const string LetterPrefix = "dlq.";
     private const short OffsetsVersion = 0;
 
+    private static readonly RequestVersions CommitsVersions = new(2, 7);
     private static readonly Dictionary<string, string> LetterTopicSettings = new() { [TakesLetters] = "true" };
 
     private readonly SettingsOwner _group = new(ConfigResourceKind.Group, queue.Group);
@@ -28,12 +29,24 @@ internal sealed class GroupSetup(ShareOptions queue, Action<string> warn)
         // A misspelt topic must not leave settings and a topic for letters behind.
         await (queue.CreateTopic?.Invoke(cluster) ?? cluster.TopicAsync(queue.Topic));
         IReadOnlyList<SettingRow> known = await ReadAsync(cluster);
+        if (queue.ConfiguresGroup && !OwnIn(known).ContainsKey(Reset)) await RefuseConsumerGroupAsync(cluster);
         if (queue is { ConfiguresGroup: true, Order: { } order }) await order.RequirePossibleAsync(cluster, known);
         bool isTypeRecorded = await new GroupType(queue).RequireAsync(cluster, known);
         if (queue.ConfiguresGroup) await AddMissingAsync(cluster, known, knowsLists: isTypeRecorded);
         if (queue.Order is not null) await queue.Order.RequireAsync(cluster, warn);
         return isTypeRecorded;
     }
+
+    /// <summary>Joining would fail too, but only after the group has got the settings of a queue.</summary>
+    private async Task RefuseConsumerGroupAsync(KafkaCluster cluster)
+    {
+        OffsetFetchRequest request = new() { GroupId = queue.Group, Topics = null };
+        OffsetFetchResponse answer = await cluster.AskCoordinatorAsync(
+            queue.Group, request, CommitsVersions, one => UnlessUnknownGroup(one.ErrorCode));
+        if (answer.Topics.Count > 0) throw ShareGroupMember.OtherKindOf(queue.Group);
+    }
+
+    private static short UnlessUnknownGroup(short error) => (KafkaError)error == KafkaError.GroupIdNotFound ? (short)0 : error;
 
     private async Task AddMissingAsync(KafkaCluster cluster, IReadOnlyList<SettingRow> known, bool knowsLists)
     {
@@ -72,8 +85,8 @@ internal sealed class GroupSetup(ShareOptions queue, Action<string> warn)
     {
         if (letterTopics.Length == 0 || letterTopics.Contains(OwnLetterTopic) || queue.GroupSettings.ContainsKey(LetterTopic)) return false;
         DescribeShareGroupOffsetsRequest request = new() { Groups = [new() { GroupId = queue.Group, Topics = null }] };
-        DescribeShareGroupOffsetsResponse begun = await cluster.AskCoordinatorAsync(queue.Group, request, OffsetsVersion, answer =>
-            (KafkaError)answer.Groups[0].ErrorCode == KafkaError.GroupIdNotFound ? (short)0 : answer.Groups[0].ErrorCode);
+        DescribeShareGroupOffsetsResponse begun = await cluster.AskCoordinatorAsync(
+            queue.Group, request, OffsetsVersion, answer => UnlessUnknownGroup(answer.Groups[0].ErrorCode));
 
         // A worker records its type before it names its letters, and has offsets only later.
         IEnumerable<string> topics = GroupType.TopicsIn(await _group.ReadAsync(cluster))

@@ -8,7 +8,7 @@ namespace Chronik.Client;
 /// Records in a group's settings as which type it reads a topic. A worker for a derived type finishes the jobs of its siblings unseen. That
 /// is safe only if no other worker of the group is meant to get them.
 /// </summary>
-/// <remarks>Workers append to a list, and a topic's first item counts. So of two types that start at once, only one goes on.</remarks>
+/// <remarks>Workers append to a list, and a topic's first item counts. So if two types start at once, one worker stops.</remarks>
 internal sealed class GroupType(ShareOptions queue)
 {
     /// <summary>Stands for each type whose handler gets all records.</summary>

@@ -117,12 +117,14 @@ internal sealed class JsonContracts
         if (!JsonTypes.IsCollection(own.PropertyType)) return null;
 
         // A property that returns a private collection shows its field by the identity of that collection.
+        // The wrapper of AsReadOnly has the wrapped list as its SyncRoot.
         FieldInfo[] fields = Array.FindAll(
             own.DeclaringType!.GetFields(Hidden), one => one.FieldType.IsAssignableTo(own.PropertyType) && !one.Name.StartsWith('<'));
         return fields.Length == 0 ? null : (owner, value) =>
         {
             if (property.Get!(owner) is not IEnumerable items) return;
-            FieldInfo[] holders = Array.FindAll(fields, one => one.GetValue(owner) == items);
+            FieldInfo[] holders = Array.FindAll(
+                fields, one => one.GetValue(owner) is { } held && (held == items || held == (items as ICollection)?.SyncRoot));
             if (holders is [{ } holder] && holder.FieldType.IsInstanceOfType(value)) holder.SetValue(owner, value);
         };
     }

@@ -9,12 +9,14 @@ namespace Chronik.Client;
 internal sealed class JsonValueWriter
 {
     private const int DepthMax = 64;
+    private const int FirstChecks = 8;
 
     private readonly JsonContracts _contracts;
     private readonly ValueComparer _comparer;
     private readonly JsonTypeInfo _info;
     private readonly byte[]? _opening; // With the tag, where the contract does not write it.
     private readonly bool _alwaysArrives;
+    private int _checks;
 
     /// <param name="declared">The type that the caller has named.</param>
     /// <param name="isKey">A tag would move a key to another partition, so a key gets one only where its declared type needs it.</param>
@@ -42,6 +44,8 @@ internal sealed class JsonValueWriter
             family ??= TypeFamily.Declared(contracts.Plain, actual) is { } self && self.TagOf(actual) is not null ? self : null;
             if (family is null && above is [{ } first, ..] && JsonTypes.IsObject(_info))
                 throw new JsonException(JsonTypes.Unlisted(actual, first.Root));
+            if (family is null && !isKey && JsonTypes.IsObject(_info) && IsUnknownToReaders(declared, actual))
+                throw new JsonException(JsonTypes.Unlisted(actual, declared));
             if (!isKey && BaseTypes.Of(actual).Any(BaseTypes.IsOwn)) family ??= TypeFamily.Infer(contracts.Plain, actual, [actual]);
             if (!isKey && family?.TagOf(actual) is { } tag)
                 _opening = Encoding.UTF8.GetBytes($"{{{Literal(family.Discriminator)}:{Literal(tag)}");
@@ -63,18 +67,28 @@ internal sealed class JsonValueWriter
         }
         catch (Exception e) when (IsRefusal(e))
         {
-            string cure = e is JsonException ? "" : " Add [JsonIgnore], a JsonConverter, or for NaN and infinity [JsonNumberHandling].";
-            throw new JsonException($"{FindUnwritable(value, _info.Type.Name, depth: 0)} cannot be written: {e.Message}{cure}", e);
+            string cause = e switch
+            {
+                JsonException { Path: { } path } when path.Count('.') > DepthMax / 4 =>
+                    "It is nested too deeply, or leads back to its owner. Add [JsonIgnore].",
+                JsonException => e.Message,
+                _ => $"{e.Message} Add [JsonIgnore], a JsonConverter, or for NaN and infinity [JsonNumberHandling].",
+            };
+            throw new JsonException($"{FindUnwritable(value, _info.Type.Name, depth: 0)} cannot be written: {cause}", e);
         }
 
-        // This escape stands for a lone surrogate, among others.
-        if (!_alwaysArrives || bytes.AsSpan().IndexOf("\\uFFFD"u8) >= 0) Check(value, bytes);
+        // No contract shows a constructor that changes its argument, but the first values do. The escape may be a lone surrogate.
+        if (!_alwaysArrives || _checks < FirstChecks || bytes.AsSpan().IndexOf("\\uFFFD"u8) >= 0) Check(value, bytes);
+        if (_checks < FirstChecks) _checks++;
         if (_opening is null) return bytes;
         return bytes is [_, (byte)'}'] ? [.. _opening, (byte)'}'] : [.. _opening, (byte)',', .. bytes.AsSpan(1)];
     }
 
-    private static bool IsRefusal(Exception e) =>
-        e is JsonException or NotSupportedException or ArgumentException or InvalidOperationException;
+    private static bool IsRefusal(Exception e) => !ValueFormat.IsOutage(e);
+
+    /// <summary>No reader finds a generic type. A reader of a concrete base would even take an unknown type for that base.</summary>
+    private static bool IsUnknownToReaders(Type declared, Type actual) => declared != actual && BaseTypes.IsOwn(declared)
+        && (actual.IsGenericType || (!declared.IsAbstract && !BaseTypes.Below(declared).Contains(actual)));
 
     private void Check(object value, byte[] bytes)
     {
@@ -83,6 +97,10 @@ internal sealed class JsonValueWriter
         {
             read = JsonSerializer.Deserialize(bytes, _info);
             JsonSerializer.Serialize(Stream.Null, read, _info); // The getters fill the same private caches as in the original.
+        }
+        catch (Exception) when (_alwaysArrives)
+        {
+            return; // A converter may only write, or need a key that only readers have.
         }
         catch (Exception e) when (IsRefusal(e))
         {
@@ -110,10 +128,12 @@ internal sealed class JsonValueWriter
             }
             catch (Exception e) when (IsRefusal(e))
             {
-                return part is null ? member : FindUnwritable(part, member, depth + 1);
+                return part is null || !CanBeMended(part) ? member : FindUnwritable(part, member, depth + 1);
             }
         }
 
         return name;
+
+        static bool CanBeMended(object part) => part is IEnumerable || BaseTypes.IsOwn(part.GetType());
     }
 }

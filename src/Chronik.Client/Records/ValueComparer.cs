@@ -93,7 +93,7 @@ internal sealed class ValueComparer(JsonContracts contracts)
     private readonly record struct Place(string Name, bool IsWritten, HashSet<object> Open)
     {
         public string Loss(string? problem = null) => IsWritten
-            ? $"{Name} {problem ?? "would arrive changed. Add a JsonConverter"}, or add [JsonIgnore]."
+            ? $"{Name} {problem ?? "would arrive changed, perhaps by its constructor. Add a JsonConverter"}, or add [JsonIgnore]."
             : $"{Name} would be lost. Give it [JsonInclude] or a property with a setter, or [JsonIgnore] if it need not arrive.";
     }
 }

@@ -93,8 +93,8 @@ internal sealed class ValueFormat
     public string? DerivedNameOf(Type type) =>
         IsRaw(type) || JsonTypes.Find(_contracts.Json, type) is null ? null : ReaderOf(type).DerivedName;
 
-    // A converter may call a service, such as a vault.
-    private static bool IsOutage(Exception failure) =>
+    /// <summary>A converter may call a service, such as a vault.</summary>
+    public static bool IsOutage(Exception failure) =>
         failure is OutOfMemoryException or IOException or HttpRequestException or TimeoutException or OperationCanceledException;
 
     private static bool IsRaw(Type type) => type == typeof(string) || type == typeof(byte[]);

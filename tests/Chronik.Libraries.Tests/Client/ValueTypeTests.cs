@@ -143,6 +143,31 @@ public sealed partial class ValueTypeTests
     }
 
     [Fact]
+    public void A_value_is_refused_if_its_reader_would_change_it_or_not_know_its_type()
+    {
+        AssertRefused(new Prefixed("a"), "Prefixed.Id would arrive changed");
+        AssertRefused<Note>(new NoteWith<int>("a", 1), "Note does not list its derived type");
+        AssertRefused<IStep>(new Wrapped<int>(1), "IStep does not list its derived type");
+        AssertRefused(new Box<System.Net.IPAddress>(System.Net.IPAddress.Loopback), ".Item cannot be written");
+        Ring ring = new();
+        ring.Next = ring;
+        AssertRefused(ring, "Ring.Next cannot be written: It is nested too deeply");
+    }
+
+    [Fact]
+    public void A_converter_that_only_writes_is_trusted() =>
+        Assert.Equal("""{"item":"a"}"""u8.ToArray(), Values(json => json.Converters.Add(new NoteWriter())).Write(new Box<Note>(new("a"))));
+
+    [Fact]
+    public void A_read_only_view_of_a_private_list_arrives()
+    {
+        Cart cart = new();
+        cart.Add(25);
+        Assert.True(Usual.TryRead(Usual.Write(cart), out Cart? read));
+        Assert.Equal([25], read!.Lines);
+    }
+
+    [Fact]
     public void A_converter_whose_service_is_away_makes_no_record_wrong() =>
         Assert.Throws<TimeoutException>(() => Read<Note>(Values(json => json.Converters.Add(new SealedNotes())), "{}"));
 
@@ -366,6 +391,34 @@ public sealed partial class ValueTypeTests
     internal sealed record Ended(int Id, string Result) : IStep;
 
     internal sealed record Wrapped<T>(T Item) : IStep;
+
+    internal sealed class Prefixed(string id)
+    {
+        public string Id { get; } = $"order-{id}";
+    }
+
+    internal sealed record NoteWith<T>(string Text, T Item) : Note(Text);
+
+    internal sealed class NoteWriter : JsonConverter<Note>
+    {
+        public override Note Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => throw new IOException();
+
+        public override void Write(Utf8JsonWriter writer, Note value, JsonSerializerOptions options) => writer.WriteStringValue(value.Text);
+    }
+
+    internal sealed class Ring
+    {
+        public Ring? Next { get; set; }
+    }
+
+    internal sealed class Cart
+    {
+        private readonly List<int> _lines = [];
+
+        public IReadOnlyList<int> Lines => _lines.AsReadOnly();
+
+        public void Add(int line) => _lines.Add(line);
+    }
 
     internal interface ICommand;
 

@@ -65,6 +65,15 @@ public sealed class EachWayTests(BrokerFixture broker) : IClassFixture<BrokerFix
         "cannot be the value", (await Assert.ThrowsAsync<ChronikStartException>(() => Of(kind).TakeAsync<Action>(Name, Name, 1))).Message);
 
     [Fact]
+    public async Task A_consumer_group_refuses_a_worker_before_it_gets_any_setting()
+    {
+        await _queue.AddAsync("job");
+        await broker.OutputAsync($"consume {Name} -g {Name}");
+        await broker.RefusedAsync($"consume {Name} --share-group {Name}", "is not a share group");
+        Assert.DoesNotContain("\tgroup", await broker.OutputAsync($"group config {Name}"));
+    }
+
+    [Fact]
     public async Task A_sibling_becomes_a_letter_in_a_group_without_a_type()
     {
         await _queue.CreateAsync();

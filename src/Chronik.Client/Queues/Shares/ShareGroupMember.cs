@@ -24,6 +24,9 @@ internal sealed class ShareGroupMember(KafkaCluster cluster, string group, strin
 
     public ShareAssignment Assignment { get; private set; } = new(default, []);
 
+    public static ClientException OtherKindOf(string group) =>
+        new($"{group} is not a share group. Use another name, or drop its offsets: {ShellCommand.Line(["group", "delete", group])}");
+
     /// <summary>Joins the group, or stays in it. Returns the longest time until the next heartbeat.</summary>
     /// <exception cref="ClientException">The coordinator refuses the member.</exception>
     public async Task<TimeSpan> HeartbeatAsync()
@@ -32,8 +35,7 @@ internal sealed class ShareGroupMember(KafkaCluster cluster, string group, strin
         if (_epoch == 0) request.SubscribedTopicNames = [topic];
         _epoch = 0; // After a failure the member joins again, because a lost answer may have had an assignment.
         ShareGroupHeartbeatResponse answer = await _coordinator.AskAsync(request, Version);
-        if ((KafkaError)answer.ErrorCode == KafkaError.GroupIdNotFound)
-            throw new ClientException($"{group} is not a share group. Use another name, or drop its offsets: chronik group delete {group}");
+        if ((KafkaError)answer.ErrorCode == KafkaError.GroupIdNotFound) throw OtherKindOf(group);
         if ((KafkaError)answer.ErrorCode is KafkaError.UnknownMemberId or KafkaError.FencedMemberEpoch) return RetryTimeout.Backoff;
         _coordinator.ThrowIfError(answer.ErrorCode, answer.ErrorMessage);
         _epoch = answer.MemberEpoch;
