@@ -39,6 +39,9 @@ internal sealed class JsonShape
 
     public JsonTypeInfo Info { get; }
 
+    /// <summary>How our own writer begins a value with this tag; null if such a value needs more care than the contract takes.</summary>
+    public byte[]? StartWith(byte[] opening) => _skipsTag ? [.. opening, (byte)',', .. _usualStart.AsSpan(1)] : null;
+
     /// <summary>The discriminator of a value, as a string or an int; null if it has none.</summary>
     /// <param name="place">Its bytes, with one of the commas around them.</param>
     public object? FindTag(ReadOnlySpan<byte> bytes, string discriminator, out Range place)

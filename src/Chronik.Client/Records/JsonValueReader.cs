@@ -17,6 +17,7 @@ internal sealed class JsonValueReader
     private readonly Dictionary<Type, JsonShape> _relatives;
     private readonly JsonShape[] _siblings;
     private readonly bool _hasDeclaredBase;
+    private readonly byte[]? _ownStart; // Most values begin so, and need no search for their tag.
 
     public JsonValueReader(JsonContracts contracts, Type wanted)
     {
@@ -38,6 +39,8 @@ internal sealed class JsonValueReader
         _hasDeclaredBase = above.Length > 0;
         bool isView = above.Length > 0 && !above.Any(family => family.Members.Any(one => one.DerivedType.IsAssignableTo(wanted)));
         _siblings = isView ? [] : [.. _relatives.Values.Where(one => !one.Info.Type.IsAssignableTo(wanted) && !one.Info.Type.IsAbstract)];
+        if (JsonTypes.IsObject(_shape.Info) && _families.FirstOrDefault()?.OpeningOf(wanted) is { } opening)
+            _ownStart = _shape.StartWith(opening);
         object? ownTag = _families.Select(family => family.TagOf(wanted)).FirstOrDefault(tag => tag is not null);
         if (above.Length > 0 || roots.Length > 0) DerivedName = $"{ownTag ?? TypeFamily.NameOf(wanted)}";
     }
@@ -55,6 +58,7 @@ internal sealed class JsonValueReader
 
     private JsonTypeInfo MetadataFor(ref ReadOnlySpan<byte> bytes)
     {
+        if (_ownStart is not null && bytes.StartsWith(_ownStart)) return _shape.Info;
         Type? sibling = null;
         string? unknown = null;
         Range? ignored = null;

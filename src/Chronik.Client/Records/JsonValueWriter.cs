@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -47,14 +46,10 @@ internal sealed class JsonValueWriter
             if (family is null && !isKey && JsonTypes.IsObject(_info) && IsUnknownToReaders(declared, actual))
                 throw new JsonException(JsonTypes.Unlisted(actual, declared));
             if (!isKey && BaseTypes.Of(actual).Any(BaseTypes.IsOwn)) family ??= TypeFamily.Infer(contracts.Plain, actual, [actual]);
-            if (!isKey && family?.TagOf(actual) is { } tag)
-                _opening = Encoding.UTF8.GetBytes($"{{{Literal(family.Discriminator)}:{Literal(tag)}");
+            if (!isKey) _opening = family?.OpeningOf(actual);
         }
 
         _alwaysArrives = JsonTypes.AlwaysArrives(own is not null && JsonTypes.IsObject(_info) ? contracts.Exact(actual) : _info);
-
-        static string Literal(object tag) =>
-            tag is string text ? $"\"{JsonEncodedText.Encode(text)}\"" : FormattableString.Invariant($"{tag}");
     }
 
     /// <exception cref="JsonException">The value would not arrive. The message names the member.</exception>

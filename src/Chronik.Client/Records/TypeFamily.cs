@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -57,6 +58,15 @@ internal sealed record TypeFamily(Type Root, string Discriminator, JsonDerivedTy
 
     /// <summary>A string or an int; null if the type has no tag here.</summary>
     public object? TagOf(Type type) => Array.Find(Members, member => member.DerivedType == type).TypeDiscriminator;
+
+    /// <summary>The brace and the tag with which a value of the type begins; null if it has no tag here.</summary>
+    public byte[]? OpeningOf(Type type)
+    {
+        return TagOf(type) is { } tag ? Encoding.UTF8.GetBytes($"{{{Literal(Discriminator)}:{Literal(tag)}") : null;
+
+        static string Literal(object tag) =>
+            tag is string text ? $"\"{JsonEncodedText.Encode(text)}\"" : FormattableString.Invariant($"{tag}");
+    }
 
     /// <summary>For generated metadata that has only the derived types.</summary>
     private static JsonPolymorphismOptions? FromAttributes(Type root)
