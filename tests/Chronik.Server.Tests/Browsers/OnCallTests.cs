@@ -55,10 +55,13 @@ public sealed class OnCallTests(Browser browser, ITestOutputHelper output) : IAs
 
         await NamesAsync(tab, "refund-job-7", "restless-7", "2 problems");
         Assert.DoesNotMatch("steady-1|bookkeeper|mailer|Add members", await tab.Page.InnerTextAsync(".findings"));
-        JsonElement[] problems = (await api.GetAsync("failures")).Items("problems");
+
+        // Each node keeps its view of the groups for some seconds, so the other nodes may name the second problem later.
+        JsonElement[] problems = (await api.UntilAsync("failures", report => report.Items("problems").Length >= 2)).Items("problems");
         Assert.Equal(["group ledger", "group shipping"], problems.Select(problem => problem.Text("subject")).Order());
-        string status = await RunAsync(_cluster[3], "cluster status");
-        Assert.All(["refund-job-7", "restless-7", "3 of 3 advertised"], text => Assert.Contains(text, status));
+        string status = await Eventually.GetAsync(
+            () => RunAsync(_cluster[3], "cluster status"), text => text.Contains("refund-job-7") && text.Contains("restless-7"));
+        Assert.Contains("3 of 3 advertised", status);
 
         await tab.GoAsync("#/clients");
         await tab.UntilAsync("() => document.querySelector('main tbody tr')?.innerText.includes('tracker-9') ?? false");
