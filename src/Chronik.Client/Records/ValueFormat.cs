@@ -61,9 +61,11 @@ internal sealed class ValueFormat
         {
             return ReaderOf(typeof(T)).Read<T>(JsonOf(bytes));
         }
-        catch (Exception e) when (e is not (JsonException or RejectRecordException) && !IsOutage(e))
+        catch (Exception e) when (e is not (SiblingException or RejectRecordException) && e.GetType() != typeof(JsonException)
+            && !IsOutage(e))
         {
             // The same bytes would fail again, for example in the type's constructor. A queue must not wait for that to change.
+            // A dead letter should also not name an internal type of System.Text.Json.
             throw new JsonException(e.Message, e);
         }
     }

@@ -23,7 +23,11 @@ internal sealed class ShareGroupOptions
     public string? GroupOf(Session session, string[] topics, Option[] choosing)
     {
         if (session.Get(_group) is not { } group)
-            return All.FirstOrDefault(session.Has) is { } lone ? throw CommandException.Usage($"{lone.Name} needs --share-group") : null;
+        {
+            Option? lone = Array.Find([_reject, _release, _keep], option => session.Get(option));
+            return lone is null ? null : throw CommandException.Usage($"{lone.Name} needs --share-group");
+        }
+
         if (topics.Length > 1) throw CommandException.Usage("--share-group reads one topic");
         return Array.Find(choosing, session.Has) is { } other
             ? throw CommandException.Usage($"--share-group and {other.Name}: the share group chooses the records")
