@@ -97,6 +97,18 @@ public sealed class RestoredGapsTests
         AssertRestoreTakes(Rewrite(first: 0));
     }
 
+    [Theory]
+    [InlineData(40, true)]
+    [InlineData(45, false)]
+    public void An_object_that_a_take_over_has_not_seen_counts_only_if_the_survivor_continues_after_it(long firstUpload, bool counts)
+    {
+        RemoteRange unseen = Range(30, 40);
+        TakeOver();
+        Create(unseen);
+        Upload(Range(firstUpload, End));
+        Assert.Equal(counts, NewPlanner().PlanRestore(RestoreTarget.Latest).Find(Id).Chosen().Contains(unseen));
+    }
+
     [Fact]
     public void A_damaged_plan_of_an_earlier_owner_stops_no_restore()
     {
