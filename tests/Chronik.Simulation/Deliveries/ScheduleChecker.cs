@@ -37,7 +37,7 @@ internal sealed class ScheduleChecker
     public Action ExpectCancellation(string id)
     {
         Scheduled? record = _byId.GetValueOrDefault(id);
-        long shownEnd = _group.Check.ShownEnd;
+        long shownEnd = _group.ShownEnd; // Only a leader acknowledges, and a follower with space may be ahead of it.
         return () =>
         {
             if (record is not { IsCancelled: false } || record.DueMs <= _sim.Clocks.LatestMs) return;

@@ -18,6 +18,7 @@ public sealed class SeedTests
     [Theory]
     [InlineData(854060068)] // Snapshots to a hung node keep all turns of a leader.
     [InlineData(848676088)] // A new record reuses the id of a repeated one that is on its way.
+    [InlineData(231050116)] // A follower shows a scheduled record that its leader, with a full disk, has not acknowledged.
     [InlineData(435624840)] // The node that may stop is still being filled.
     [Trait("Tier", "2")]
     public void Seeds_with_rare_states_pass(ulong seed) => Scenario.Seeds(RunKind.Default, 1, seed);
