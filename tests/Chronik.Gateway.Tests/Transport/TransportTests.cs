@@ -84,6 +84,24 @@ public sealed partial class TransportTests
         Assert.False(host.Log.Has("its connection failed"));
     }
 
+    [LinuxFact]
+    public async Task An_answer_that_its_client_does_not_read_stays_in_the_account_and_not_in_the_kernel()
+    {
+        await using GatewayHost host = await GatewayHost.StartAsync(onDisk: true);
+        host.Node.CreateTopic("t");
+        using KafkaClient client = await host.ConnectAsync();
+        client.Socket.ReceiveBufferSize = 64 << 10;
+        await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch(new string('x', 900_000))), 9);
+        await client.SendAsync(KafkaClient.Fetch("t", 0, partitionMaxBytes: 1 << 20), 12);
+        await Eventually.TrueAsync(() => client.Socket.Available > 0, "the answer has begun");
+        await Task.Delay(300);
+        Assert.NotEqual(0, host.Services.AnswerMemory.InUse);
+
+        FetchResponse response = await client.ReceiveAsync<FetchResponse>();
+        Assert.InRange(response.Responses[0].Partitions[0].Records!.Length, 900_000, 901_000);
+        await host.UntilMemoryIsFree();
+    }
+
     /// <summary>Imitates a transport without a socket: TLS, or one in memory.</summary>
     private static void HideSocket(ConnectionContext connection) => connection.Features.Set<IConnectionSocketFeature>(null);
 

@@ -10,8 +10,6 @@ namespace Chronik.Broker.Transport;
 /// <summary>A TCP connection between nodes, with or without TLS.</summary>
 internal sealed class PeerSocket : IDisposable
 {
-    private const int TcpLevel = 6; // IPPROTO_TCP
-    private const int TcpNotSentLowWater = 25; // TCP_NOTSENT_LOWAT
     private const int UnsentBytes = 256 << 10; // More than this waits in the queue, where heartbeats can overtake it.
 
     private static readonly TimeSpan NearConnectTime = TimeSpan.FromMilliseconds(10); // A node that connects faster counts as near.
@@ -175,7 +173,7 @@ internal sealed class PeerSocket : IDisposable
     {
         int sendBytes = isNear ? SizeOf(tcp, "send-buffer-size") : 0;
         if (sendBytes > 0) _socket.SendBufferSize = sendBytes;
-        else if (OperatingSystem.IsLinux()) _socket.SetRawSocketOption(TcpLevel, TcpNotSentLowWater, BitConverter.GetBytes(UnsentBytes));
+        else _socket.LimitUnsent(UnsentBytes);
     }
 
     private static int SizeOf(Config tcp, string key) => (int)Math.Min(tcp.GetByteSize(key) ?? 0, int.MaxValue);

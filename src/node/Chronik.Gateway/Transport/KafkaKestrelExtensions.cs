@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+using Chronik.Broker.Transport;
 using Chronik.Gateway.Network;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -11,6 +14,7 @@ internal static class KafkaKestrelExtensions
     // A pipe stops its writer once so many bytes wait in it. So a connection that waits holds about one block in each direction.
     private const int PipeBytes = 1 << 10;
     private const int Backlog = 4_096;
+    private const int UnsentBytes = 64 << 10;
 
     /// <summary>
     /// Adds Kestrel to the host and configures its transport for Kafka: large blocks, small pipes, no delay. Applies to all listeners of
@@ -28,11 +32,21 @@ internal static class KafkaKestrelExtensions
     {
         options.NoDelay = true;
         options.Backlog = Backlog;
+        options.CreateBoundListenSocket = Bind;
         options.MaxReadBufferSize = PipeBytes;
         options.MaxWriteBufferSize = PipeBytes;
         options.WaitForDataBeforeAllocatingBuffer = true;
 
         // The reader only splits the stream into requests, so it may run on the socket's thread.
         options.UnsafePreferInlineScheduling = true;
+    }
+
+    // Linux would take megabytes of answers from each connection, which no account counts. Thousands of readers then use up its memory
+    // for TCP, and it drops the packets of all connections.
+    private static Socket Bind(EndPoint address)
+    {
+        Socket listener = SocketTransportOptions.CreateDefaultBoundListenSocket(address);
+        if (address is IPEndPoint) listener.LimitUnsent(UnsentBytes);
+        return listener;
     }
 }
