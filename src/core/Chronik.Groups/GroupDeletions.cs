@@ -18,7 +18,8 @@ internal sealed class GroupDeletions(GroupTable table, KeptOffsets kept)
             response.Results.Add(result);
             if (!table.TryFind(groupId, out Group? group) || group.IsDead)
                 result.ErrorCode = (short)KafkaError.GroupIdNotFound;
-            else if (!group.Membership.IsEmpty || group.PendingOffsets.Count > 0) result.ErrorCode = (short)KafkaError.NonEmptyGroup;
+            else if (group.PendingOffsets.Count > 0) result.ErrorCode = (short)KafkaError.NonEmptyGroup;
+            else if (group.Membership.AdmitIfEmpty() is not KafkaError.None and var refusal) result.ErrorCode = (short)refusal;
             else
             {
                 unfinished++;

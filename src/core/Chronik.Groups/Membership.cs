@@ -47,6 +47,9 @@ internal abstract class Membership(Group group, GroupTable table)
     /// </summary>
     public virtual bool Expires => Bytes == 0;
 
+    /// <summary>For an administrator's change that needs an empty group.</summary>
+    public virtual KafkaError AdmitIfEmpty() => IsEmpty ? KafkaError.None : KafkaError.NonEmptyGroup;
+
     /// <summary>True when members read the topic, so that its offsets must stay.</summary>
     public abstract bool IsSubscribedTo(string topic);
 

@@ -382,6 +382,21 @@ public class ShareGroupTests
             (short)KafkaError.UnknownTopicOrPartition, _rig.Get<DeleteShareGroupOffsetsResponse>(unread, 0).Responses[0].ErrorCode);
     }
 
+    [Fact]
+    public void While_a_group_without_members_writes_administrators_are_asked_to_retry()
+    {
+        AlterShareGroupOffsetsRequest alter = new() { GroupId = "g", Topics = [new() { TopicName = "orders", Partitions = [new()] }] };
+        DeleteShareGroupOffsetsRequest forget = new() { GroupId = "g", Topics = [new() { TopicName = "orders" }] };
+        _rig.Ask(alter, 0);
+        _rig.HoldWrites = true;
+        Answer();
+        Assert.NotEmpty(_rig.Held);
+
+        Assert.Equal(KafkaError.CoordinatorLoadInProgress, (KafkaError)_rig.Get<AlterShareGroupOffsetsResponse>(alter, 0).ErrorCode);
+        Assert.Equal(KafkaError.CoordinatorLoadInProgress, (KafkaError)_rig.Get<DeleteShareGroupOffsetsResponse>(forget, 0).ErrorCode);
+        Assert.Equal(KafkaError.CoordinatorLoadInProgress, Delete());
+    }
+
     private KafkaError Beat(string member, int epoch, out ShareGroupHeartbeatResponse response)
     {
         ShareGroupHeartbeatRequest request = new() { GroupId = "g", MemberId = member, MemberEpoch = epoch };

@@ -75,6 +75,10 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
 
     public override KafkaError AdmitOffsetDeletion() => KafkaError.None;
 
+    /// <summary>A write may add a member, or none. Clients do not retry NON_EMPTY_GROUP, so they get another error until it ends.</summary>
+    public override KafkaError AdmitIfEmpty() =>
+        Image.Members.IsEmpty && _isWriting ? KafkaError.CoordinatorLoadInProgress : base.AdmitIfEmpty();
+
     /// <summary>
     /// The last member's leaving causes an assignment, whose time is in the log. While members come or go, it is not known which topics
     /// they read.

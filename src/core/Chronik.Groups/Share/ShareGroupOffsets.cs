@@ -166,7 +166,8 @@ internal sealed class ShareGroupOffsets(GroupTable table)
         if (membership is null) Refuse(findError, findMessage);
         else if (membership.Group.IsDead) Refuse(KafkaError.CoordinatorNotAvailable, "The group is being deleted.");
         else if (membership.WhyBusy is { } reason) Refuse(KafkaError.CoordinatorLoadInProgress, reason);
-        else if (!membership.IsEmpty) Refuse(KafkaError.NonEmptyGroup, $"Group {groupId} has members.");
+        else if (membership.AdmitIfEmpty() is not KafkaError.None and var refusal)
+            Refuse(refusal, refusal == KafkaError.NonEmptyGroup ? $"Group {groupId} has members." : "The group is changing.");
         else return membership;
         return null;
 
