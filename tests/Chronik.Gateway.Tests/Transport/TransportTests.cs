@@ -94,7 +94,7 @@ public sealed partial class TransportTests
         await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch(new string('x', 900_000))), 9);
         await client.SendAsync(KafkaClient.Fetch("t", 0, partitionMaxBytes: 1 << 20), 12);
         await Eventually.TrueAsync(() => client.Socket.Available > 0, "the answer has begun");
-        await Task.Delay(300);
+        await Task.Delay(300); // No event shows that a send is stuck. Without the limit, the kernel would have taken the rest by now.
         Assert.NotEqual(0, host.Services.AnswerMemory.InUse);
 
         FetchResponse response = await client.ReceiveAsync<FetchResponse>();

@@ -10,6 +10,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest = [nameof(PlantTests), nameof(WorldTests), nameof(SeedTests), nameof(StoreTests)];
 
+    // For the other classes, the cast turns -1 into the last place.
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
         testCollections.OrderBy(collection => (uint)Array.IndexOf(Longest, collection.DisplayName.Split('.')[^1]));
 }
