@@ -177,10 +177,4 @@ public sealed class TransactionTests(ITestOutputHelper output)
 
     private static List<TopicPartition> All(string topic) =>
         [.. Enumerable.Range(0, Partitions).Select(partition => new TopicPartition(topic, partition))];
-
-    /// <summary>librdkafka can wait for ever when it destroys a consumer, so the test's verdict does not wait for that.</summary>
-    private sealed class BackgroundDisposal(IDisposable client) : IDisposable
-    {
-        public void Dispose() => new Thread(client.Dispose) { IsBackground = true }.Start();
-    }
 }

@@ -1,3 +1,4 @@
+using Chronik.EndToEnd.Tests.Clusters;
 using Confluent.Kafka;
 
 namespace Chronik.EndToEnd.Tests.Soak;
@@ -89,7 +90,7 @@ internal sealed class Copier : IDisposable
     public void Dispose()
     {
         _producer?.Dispose();
-        _consumer.Dispose();
+        BackgroundDisposal.Start(_consumer);
     }
 
     private bool TryCommit(IProducer<Null, byte[]> producer)

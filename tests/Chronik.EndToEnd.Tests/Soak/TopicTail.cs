@@ -1,3 +1,4 @@
+using Chronik.EndToEnd.Tests.Clusters;
 using Confluent.Kafka;
 
 namespace Chronik.EndToEnd.Tests.Soak;
@@ -49,5 +50,5 @@ internal sealed class TopicTail : IDisposable
         return records;
     }
 
-    public void Dispose() => _consumer.Dispose();
+    public void Dispose() => BackgroundDisposal.Start(_consumer);
 }
