@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
+using Chronik.Gateway.Memory;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
@@ -234,6 +235,35 @@ public sealed class BadInputTests
         }
 
         await host.UntilMemoryIsFree();
+    }
+
+    [Fact]
+    public async Task Each_connection_may_have_one_short_request_above_the_memory_limit_until_the_overdraft_is_used_up()
+    {
+        const int Block = 4 << 10;
+        await using GatewayHost host =
+            await GatewayHost.StartAsync(new GatewayLimits { MaxRequestBytes = 4 * Block, MaxRequestMemory = 8 * Block });
+        host.Node.CreateTopic("t");
+        host.Node.CreateTopic("held");
+        host.Node.Hold("held");
+        MemoryBudget budget = host.Services.RequestMemory;
+        using MemoryLease reserve = budget.NewLease(), shared = budget.NewLease();
+        Assert.True(await reserve.GrowToAsync(4 * Block));
+        shared.Resize(4 * Block);
+
+        using KafkaClient greedy = await host.ConnectAsync(), steady = await host.ConnectAsync(), late = await host.ConnectAsync();
+        for (int i = 0; i < 2; i++) await greedy.SendAsync(KafkaClient.Produce("held", KafkaClient.Batch("a")), 9);
+        await Eventually.TrueAsync(() => budget.HasWaiters);
+        Assert.Equal(9 * Block, budget.InUse);
+        for (int i = 0; i < 3; i++) await steady.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch("b")), 9);
+
+        await steady.SendAsync(KafkaClient.Produce("held", KafkaClient.Batch("c")), 9);
+        await Eventually.TrueAsync(() => budget.InUse == 10 * Block);
+        Task<ProduceResponse> answer = late.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch("d")), 9);
+        Assert.NotSame(answer, await Task.WhenAny(answer, Task.Delay(200)));
+        shared.Dispose();
+        host.Node.LetGo("held");
+        Assert.Equal(3, (await answer).Responses[0].PartitionResponses[0].BaseOffset);
     }
 
     [Fact]

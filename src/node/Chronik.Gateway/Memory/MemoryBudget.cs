@@ -68,6 +68,16 @@ internal sealed class MemoryBudget(long limit, long reserve)
         }
     }
 
+    public bool TryOverdraw(MemoryLease lease, long bytes)
+    {
+        lock (_lock)
+        {
+            if (lease.IsDisposed || _sharedInUse - lease.Bytes + bytes > Shared + (Shared / 2)) return false;
+            Change(lease, bytes);
+            return true;
+        }
+    }
+
     public Task<bool> GrowAsync(MemoryLease lease, long bytes)
     {
         lock (_lock)

@@ -18,6 +18,9 @@ internal sealed class MemoryLease(MemoryBudget budget) : IDisposable
     /// <summary>False if there is no room, or if it is the turn of a waiter.</summary>
     public bool TryGrowTo(long bytes) => budget.TryGrow(this, bytes);
 
+    /// <summary>Passes all waiters, and may take the shared part up to a half above its size.</summary>
+    public bool TryOverdraw(long bytes) => budget.TryOverdraw(this, bytes);
+
     /// <summary>Waits for room. False if the wait was cancelled, or the lease was disposed.</summary>
     public Task<bool> GrowToAsync(long bytes) => budget.GrowAsync(this, bytes);
 

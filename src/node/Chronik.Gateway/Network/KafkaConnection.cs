@@ -37,6 +37,7 @@ internal sealed class KafkaConnection
     // Key, version and correlation id: the start of every request.
     private const int RequestHeaderMinimum = 8;
     private const int FirstBlockBytes = 64 << 10;
+    private const int ShortRequestBytes = 4 << 10; // While it waits, such a request keeps a block of this size in the transport, too.
     private const int GrowthFactor = 4;
     private const int UsualRequestBytesMax = 1 << 20; // The default limit of Kafka's clients.
 
@@ -48,6 +49,7 @@ internal sealed class KafkaConnection
     private OrderedWork? _waitingProduces;
     private PooledBuffer? _body;
     private MemoryLease? _bodyMemory;
+    private MemoryLease? _overdrawn;
     private volatile bool _waitsForMemory;
     private long _arrivingSinceMs;
     private int _requestBytes; // The length of the request that is arriving; 0 between requests.
@@ -392,7 +394,7 @@ internal sealed class KafkaConnection
     {
         int length = (int)Math.Min(_requestBytes, Math.Max(FirstBlockBytes, GrowthFactor * (_receivedBytes + available)));
         _bodyMemory ??= Services.RequestMemory.NewLease();
-        if (!_bodyMemory.TryGrowTo(BufferPool.BlockBytes(length)))
+        if (!_bodyMemory.TryGrowTo(BufferPool.BlockBytes(length)) && !TryOverdraw(_bodyMemory))
         {
             // A usual request waits only once, for its whole size. Otherwise halves of requests could fill the memory.
             length = Math.Min(_requestBytes, Math.Max(length, UsualRequestBytesMax));
@@ -413,6 +415,16 @@ internal sealed class KafkaConnection
         }
 
         _body = larger;
+    }
+
+    // Each connection may have one short request above the limit, so the requests of thousands of others delay no heartbeat. The overdraft
+    // has an end, because a request may outlive its connection.
+    private bool TryOverdraw(MemoryLease memory)
+    {
+        if (_requestBytes > ShortRequestBytes || _overdrawn is { IsDisposed: false }) return false;
+        if (!memory.TryOverdraw(ShortRequestBytes)) return false;
+        _overdrawn = memory;
+        return true;
     }
 
     private void CopyToBody(ref ReadOnlySequence<byte> unread)
