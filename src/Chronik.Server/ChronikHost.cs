@@ -38,7 +38,7 @@ namespace Chronik.Server;
 /// </remarks>
 public sealed class ChronikHost : IAsyncDisposable
 {
-    private const int BallastBytes = 16 << 20; // Disk space held back, so that some thousand partitions can elect on a full disk.
+    private const int BallastBytes = (16 << 20) + TailWriter.DefaultBytes; // For some thousand elections on a full disk, and all tails.
 
     private const string RemovedText = "this node was removed from its cluster";
 

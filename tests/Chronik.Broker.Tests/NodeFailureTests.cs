@@ -56,18 +56,15 @@ public sealed class NodeFailureTests
     {
         await using NodeFixture first = await NodeFixture.StartAsync();
         Partition partition = await first.CreateAsync("t");
-        await first.AppendAsync(partition, "before");
         string logs = $"/data/logs/{partition.Id}/";
-        TaskCompletionSource isFull = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        first.Disk.Fault = (_, operation, path) =>
-        {
-            if (operation != DiskOperation.Write || !path.StartsWith(logs, StringComparison.Ordinal)) return null;
-            isFull.TrySetResult();
-            return new StorageException("No space left on device") { IsShortage = true };
-        };
+        first.Disk.Fault = (_, operation, path) => operation == DiskOperation.Write && path.StartsWith(logs, StringComparison.Ordinal)
+            ? new StorageException("No space left on device") { IsShortage = true }
+            : null;
+        Assert.Equal(KafkaError.None, (await first.AppendAsync(partition, "before")).Error); // It stays in the tail.
+        await Eventually.TrueAsync(() => partition.View.Log.Segments[0].Tail!.LacksSpace);
         long lent = first.Buffers.LentBytes;
         Task<AppendResult> held = first.AppendAsync(partition, "during");
-        await isFull.Task.WaitAsync(Eventually.Timeout);
+        await Eventually.TrueAsync(() => partition.View.LogEndOffset.Value == 2);
         AppendResult refused = await first.AppendAsync(partition, "refused");
         Assert.Equal(KafkaError.KafkaStorageError, refused.Error);
         Assert.Contains("No space left on device", refused.Message, StringComparison.Ordinal);
@@ -145,7 +142,7 @@ public sealed class NodeFailureTests
     [InlineData("fsync", 1)] // The batches are placed before their commit.
     public async Task A_disk_failure_under_two_batches_answers_each_once(string durability, int failingWrite)
     {
-        await using NodeFixture node = await NodeFixture.StartAsync();
+        await using NodeFixture node = await NodeFixture.StartAsync(tailBytes: 0); // So the replica itself meets the failure.
         Partition partition = await node.CreateAsync("t", 1, KeyValuePair.Create("durability", (string?)durability));
         using ManualResetEventSlim goOn = new();
         Task<AppendResult> held = AppendAsync(node, partition, 10, () => goOn.Wait(Eventually.Timeout));

@@ -47,13 +47,15 @@ internal sealed class NodeFixture : IAsyncDisposable
 
     public static async Task<NodeFixture> StartAsync(
         MemoryDisk? disk = null, PartitionLimits? limits = null, long checkpointBytes = 64 << 20, long metadataLogRecords = 10_000,
-        long walQueueBytes = 64 << 20, int newestLevel = FeatureLevel.Newest, ObjectStoreOptions? objectStore = null)
+        long walQueueBytes = 64 << 20, int newestLevel = FeatureLevel.Newest, ObjectStoreOptions? objectStore = null,
+        long tailBytes = TailWriter.DefaultBytes)
     {
         StorageOptions storage = DefaultStorage with
         {
             CheckpointBytes = checkpointBytes,
             WalQueueBytes = walQueueBytes,
             NewestLevel = newestLevel,
+            TailBytes = tailBytes,
         };
         NodeFixture fixture = new(new NodeId(0), disk ?? new MemoryDisk(), storage, new ChronikNodeOptions
         {

@@ -42,6 +42,7 @@ internal static class NodeSettings
         CheckpointBytes = parameters.CheckpointBytes,
         DirectBytes = parameters.DirectBytes,
         DirectQueueBytes = parameters.DirectQueueBytes,
+        TailBytes = parameters.TailBytes,
         ReserveBytes = NodeSpace.ReserveBytes,
         PlantedFault = plant.Storage,
     };

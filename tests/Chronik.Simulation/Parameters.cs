@@ -102,6 +102,9 @@ internal sealed record Parameters
 
     public long DirectQueueBytes { get; init; }
 
+    /// <summary>A node's memory for the tails of segments. With 0, each append writes to its file.</summary>
+    public long TailBytes { get; init; }
+
     /// <summary>Size of a snapshot message.</summary>
     public int ChunkBytes { get; init; } = 16 << 10;
 

@@ -170,7 +170,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Shell is ShellFault.LeaveTransactionsOpen or ShellFault.AbortTransactions ? RunKind.Standby
         : Shell is ShellFault.ReuseOffsets or ShellFault.ReuseIds ? RunKind.Survivor
         : Replica is ReplicaFault.TrustAllVoters or ReplicaFault.KeepContact ? RunKind.Idle
-        : Storage == StorageFault.RemoveEmptySegment ? RunKind.Full
+        : Storage is StorageFault.RemoveEmptySegment or StorageFault.DropUnwrittenTail ? RunKind.Full
         : Storage is >= StorageFault.EraseLaterVersions and <= StorageFault.KeepSpareFiles ? RunKind.Erasure
         : Storage != StorageFault.None ? RunKind.Direct
         : Shell == ShellFault.RememberDecisions ? RunKind.Acls

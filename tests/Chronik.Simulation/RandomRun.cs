@@ -90,6 +90,7 @@ internal static class RandomRun
         if (random.Chance(0.5)) drawn = drawn.WithDirectWrites();
         if (random.Chance(0.15)) drawn = drawn.WithIdleGroups();
         drawn = drawn with { SlowDiskEvery = Maybe(0.2, 3_000_000, 15_000_000) };
+        drawn = drawn with { TailBytes = (seed % 5) switch { 0 => 0, 1 => 16 << 10, _ => 1 << 20 } };
         return drawn with { JudgesFitness = random.Chance(0.6) || drawn.SlowDiskEvery > 0 };
 
         long Maybe(double chance, long low, long high) => random.Chance(chance) ? random.Logarithmic(low, high) : 0;

@@ -32,7 +32,11 @@ internal static class MemoryLimits
         {
             Gateway = options.Gateway with { Limits = limits },
             Groups = options.Groups with { Memory = new GroupMemory(Lower(options.Groups.Memory.MaxBytes)) },
-            Storage = options.Storage with { WalQueueBytes = Lower(options.Storage.WalQueueBytes) },
+            Storage = options.Storage with
+            {
+                WalQueueBytes = Lower(options.Storage.WalQueueBytes),
+                TailBytes = Math.Min(options.Storage.TailBytes, available / 16), // They belong to the partitions' half.
+            },
         };
         lowered = $"the memory limits add up to {sum} bytes, more than half of the {available} bytes that this process may use. They are "
             + $"lowered: {GatewayLimits.Section}.max-request-memory = {requests}, {GatewayLimits.Section}.max-request-bytes = "

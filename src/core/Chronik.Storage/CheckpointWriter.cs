@@ -3,13 +3,16 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>Makes a round of checkpoints durable: first their logs, then their files. Only the maintenance thread calls this.</summary>
-internal sealed class CheckpointWriter(StorageContext context, Writeback writeback)
+internal sealed class CheckpointWriter(StorageContext context)
 {
     // From so many checkpoints on, a second thread takes half. More threads would use up a cloud disk's operations, and delay the WAL.
     private const int SharedRoundMin = 16;
 
     private readonly string _checkpoints = Path.Combine(context.Options.DataDirectory, DataDirectory.CheckpointsName);
     private readonly string _logs = Path.Combine(context.Options.DataDirectory, DataDirectory.LogsName);
+
+    // The other planted faults of a sync are about direct writes.
+    private readonly StorageFault _fault = context.Options.PlantedFault is StorageFault.SyncWithoutTail and var fault ? fault : default;
 
     public void Write(List<CheckpointJob> jobs)
     {
@@ -38,7 +41,7 @@ internal sealed class CheckpointWriter(StorageContext context, Writeback writeba
     private void SyncLog(CheckpointJob job)
     {
         if (job.Capture is not { } capture) return;
-        foreach (Segment segment in capture.Dirty) segment.Sync.SyncContent();
+        foreach (Segment segment in capture.Dirty) segment.Sync.SyncContent(_fault);
         foreach (Segment segment in capture.FullIndexes) segment.IndexFile.Sync();
         if (capture.NamesChanged) context.Disk.SyncDirectory(capture.Log.Directory);
     }
@@ -58,11 +61,7 @@ internal sealed class CheckpointWriter(StorageContext context, Writeback writeba
         Task second = isShared ? RunBeside(RunHandedOver) : Task.CompletedTask;
         try
         {
-            foreach (CheckpointJob job in jobs.Where(job => !handedOver.Contains(job.Stored.Group)))
-            {
-                step(job);
-                writeback.Run();
-            }
+            foreach (CheckpointJob job in jobs.Where(job => !handedOver.Contains(job.Stored.Group))) step(job);
         }
         catch (StorageException shortage) when (shortage.IsShortage)
         {

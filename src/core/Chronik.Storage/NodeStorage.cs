@@ -5,10 +5,10 @@ namespace Chronik.Storage;
 
 /// <summary>All data of a node on disk: identity, WAL, checkpoints and the logs of its partitions.</summary>
 /// <remarks>
-/// It has two threads. One only writes and syncs the WAL. The other does the slow work: checkpoints, deletions, writing out segments and
-/// filling new WAL files with zeros. Each partition has one writer, its actor, which appends to the WAL and to the log, and requests
-/// checkpoints. Large flows get further threads, which sync their segments (<see cref="DirectWrites"/>). docs/internals/formats.md shows
-/// the files.
+/// It has three threads. One only writes and syncs the WAL, and one writes the tails of segments. The third does the slow work:
+/// checkpoints, deletions and filling new WAL files with zeros. Each partition has one writer, its actor, which appends to the WAL and to
+/// the log, and requests checkpoints. Large flows get further threads, which sync their segments (<see cref="DirectWrites"/>).
+/// docs/internals/formats.md shows the files.
 /// </remarks>
 internal sealed class NodeStorage : IDisposable
 {
@@ -18,12 +18,12 @@ internal sealed class NodeStorage : IDisposable
     private readonly IDisposable _lock;
     private readonly FailureLatch _latch;
     private readonly StorageMeters _meters;
-    private readonly Writeback _writeback;
     private readonly ConcurrentDictionary<PartitionId, RecoveredGroup> _recovered = new();
     private readonly ConcurrentDictionary<PartitionId, GroupFiles> _groups = new();
     private readonly DiskSpace _space;
     private readonly StorageMaintenance _maintenance;
     private readonly Thread? _walThread;
+    private readonly Thread? _tailThread;
     private readonly Thread? _maintenanceThread;
     private bool _disposed;
 
@@ -35,7 +35,6 @@ internal sealed class NodeStorage : IDisposable
         _options = options;
         _disk = disk;
         _lock = held;
-        _writeback = new Writeback(() => _maintenance!.Wake());
         Owner = new DirectoryOwner(disk, options.DataDirectory, identity);
         _latch = context.Latch;
         _meters = new StorageMeters(options.Meters);
@@ -45,8 +44,9 @@ internal sealed class NodeStorage : IDisposable
         SetAside = new SetAsideFolder(disk, options.DataDirectory, Wal, _latch);
         SetAside.FindUnfinished();
         _space = new DiskSpace(options, disk, context.Time, context.Ballast, _latch, () => _maintenance!.Wake());
+        Tails = new TailWriter(context, _space);
         StuckEntries = new StuckEntries(options, Wal, _space, () => _maintenance!.Wake());
-        _maintenance = new StorageMaintenance(context, _meters, walFiles, _writeback, _space, Wal, StuckEntries);
+        _maintenance = new StorageMaintenance(context, _meters, walFiles, _space, Wal, StuckEntries);
         foreach (RecoveringGroup group in recovery.GroupsById.Values)
         {
             _recovered[group.Id] = new RecoveredGroup(group.HardState, group.Stored?.Checkpoint, group.Entries);
@@ -75,7 +75,9 @@ internal sealed class NodeStorage : IDisposable
         if (!options.OwnThreads) return;
         _walThread = new Thread(Wal.Writer.Run) { Name = "chronik-wal", IsBackground = true };
         _maintenanceThread = new Thread(_maintenance.Run) { Name = "chronik-storage", IsBackground = true };
+        _tailThread = new Thread(Tails.Run) { Name = "chronik-tails", IsBackground = true };
         _walThread.Start();
+        _tailThread.Start();
         _maintenanceThread.Start();
     }
 
@@ -138,6 +140,8 @@ internal sealed class NodeStorage : IDisposable
 
     public Wal Wal { get; }
 
+    internal TailWriter Tails { get; }
+
     internal StuckEntries StuckEntries { get; }
 
     internal SetAsideFolder SetAside { get; }
@@ -176,9 +180,6 @@ internal sealed class NodeStorage : IDisposable
 
     /// <summary>The free bytes beyond chronik.storage.reserve-bytes; null if they are unknown.</summary>
     internal long? UsableBytes => FreeBytes is >= 0 and var free ? free - _options.ReserveBytes : null;
-
-    /// <inheritdoc cref="Writeback.AwaitDisk"/>
-    public void AwaitDisk() => _writeback.AwaitDisk();
 
     public long TotalBytes => _space.TotalBytes;
 
@@ -250,7 +251,7 @@ internal sealed class NodeStorage : IDisposable
         {
             if (files.Log is not null || files.Deleted)
                 throw new InvalidOperationException($"the log of partition {group} is open or deleted");
-            files.Log = new PartitionLog(group, options, _context, _writeback, files);
+            files.Log = new PartitionLog(group, options, _context, Tails, files);
             return files.Log;
         }
     }
@@ -353,6 +354,7 @@ internal sealed class NodeStorage : IDisposable
             lock (files)
             {
                 KafkaOffset end = files.Log?.NextOffset ?? files.Stored?.Checkpoint.LogEndOffset ?? KafkaOffset.Zero;
+                files.Log?.FlushTails(); // If that fails, the tails stay, and nothing is deleted.
                 files.Log?.Close();
                 files.Log = null;
                 if (SetAside.MoveLog(group, end) is { } folder) kept(folder);
@@ -399,7 +401,7 @@ internal sealed class NodeStorage : IDisposable
     {
         if (_options.OwnThreads) throw new InvalidOperationException("storage has its own threads");
         bool any = false;
-        while (RunBoth()) any = true;
+        while (RunBoth() | Tails.WriteDue()) any = true;
         return any;
 
         // The operator | does not short-circuit, so both always run.
@@ -419,6 +421,8 @@ internal sealed class NodeStorage : IDisposable
         _maintenance.Stop();
         if (_maintenanceThread is null) _maintenance.RunQueued();
         else _maintenanceThread.Join();
+        Tails.Stop();
+        _tailThread?.Join();
         foreach (GroupFiles files in _groups.Values) files.Log?.Close();
         Wal.CloseFiles();
         _meters.Dispose();

@@ -20,4 +20,6 @@ internal enum StorageFault
     KeepEarlierVersions, // A deletion mark spares high versions from before the key's tombstone.
     KeepSpareFiles, // A purge of the WAL leaves its spare files.
     TrustIndexEnd, // A start does not check the end of an index, which no checkpoint has synced.
+    SyncWithoutTail, // A segment is synced while its tail is still in memory.
+    DropUnwrittenTail, // A tail that the disk has refused counts as written.
 }

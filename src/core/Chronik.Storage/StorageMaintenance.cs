@@ -4,17 +4,16 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>
-/// The slow work of the storage, on its second thread: checkpoints, deletions, writing segments to disk, filling WAL files with zeros, and
-/// releasing WAL files.
+/// The slow work of the storage, on its own thread: checkpoints, deletions, filling WAL files with zeros, and releasing WAL files.
 /// </summary>
 internal sealed class StorageMaintenance(
-    StorageContext context, StorageMeters meters, WalFiles walFiles, Writeback writeback, DiskSpace space, Wal wal, StuckEntries stuck)
+    StorageContext context, StorageMeters meters, WalFiles walFiles, DiskSpace space, Wal wal, StuckEntries stuck)
 {
     private const int RoundCheckpoints = 32; // So many share a sync of their folder, and end together.
 
     private static readonly TimeSpan ShortagePause = TimeSpan.FromSeconds(1);
 
-    private readonly CheckpointWriter _writer = new(context, writeback);
+    private readonly CheckpointWriter _writer = new(context);
     private readonly object _lock = new();
     private List<CheckpointJob> _checkpoints = [];
     private List<GroupDeletion> _deletions = [];
@@ -147,7 +146,6 @@ internal sealed class StorageMaintenance(
             () =>
             {
                 wal.RetireFiles();
-                writeback.Run();
                 space.MakeBallast();
             },
             out failure);
@@ -248,7 +246,7 @@ internal sealed class StorageMaintenance(
 
         bool HasOtherWork()
         {
-            lock (_lock) return _stopping || _checkpoints.Count > 0 || _deletions.Count > 0 || writeback.IsDue;
+            lock (_lock) return _stopping || _checkpoints.Count > 0 || _deletions.Count > 0;
         }
     }
 
@@ -261,7 +259,7 @@ internal sealed class StorageMaintenance(
             wal.Release(job.Stored.Group, job.Stored.Checkpoint.Index, job.Stored.Checkpoint.HardState);
             stuck.OnCheckpointed(job.Stored);
             job.Capture?.Log.OnCheckpointed(job.Stored.Checkpoint.LogEndOffset, job.Stored.Cleaning);
-            SegmentDeletion.Delete(job.Capture?.Removed ?? [], context.Disk, writeback.Run);
+            SegmentDeletion.Delete(job.Capture?.Removed ?? [], context.Disk);
             foreach (Segment segment in job.Capture?.Sealed ?? []) segment.Trim();
         }
 

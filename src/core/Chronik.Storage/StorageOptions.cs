@@ -41,6 +41,9 @@ public sealed record StorageOptions
     /// <summary>How far ahead of the last write the WAL file is filled with zeros, in bytes; 0 turns it off.</summary>
     public int WalFillAheadBytes { get; init; } = 8 << 20;
 
+    /// <summary>Memory for the tails of all segments. While it is used up, replicas write to their files themselves.</summary>
+    internal long TailBytes { get; init; } = TailWriter.DefaultBytes;
+
     /// <summary>Bytes of one partition in the WAL above which that partition is asked for a checkpoint.</summary>
     public long CheckpointBytes { get; init; } = 64L << 20;
 

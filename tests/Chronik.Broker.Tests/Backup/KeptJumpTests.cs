@@ -18,6 +18,7 @@ public sealed class KeptJumpTests
         await using NodeFixture fresh = await LoseAndRestoreAsync(store);
         Partition orders = await ServedAsync(fresh);
         await BackUpAsync(fresh);
+        orders.View.Log.FlushTails();
         fresh.Disk.LacksFileHandles = true;
         orders.View.Log.Segments[0].CloseFiles();
 

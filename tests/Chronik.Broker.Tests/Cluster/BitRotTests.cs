@@ -228,8 +228,11 @@ public sealed class BitRotTests
     }
 
     /// <summary>Flips a bit in the middle of a record's value.</summary>
-    private static void FlipBit(ReplicaCluster cluster, NodeId node) =>
+    private static void FlipBit(ReplicaCluster cluster, NodeId node)
+    {
+        cluster.TryAt(node)?.View.Log.FlushTails();
         cluster[node].Disk.FlipBit($"/data/logs/{cluster.Group}/{0:D20}.log", 120, 3);
+    }
 
     private static Task FilledAgainAsync(ReplicaCluster cluster, NodeId node, Partition damaged) =>
         Eventually.TrueAsync(() => IsFilledAgain(cluster, node, damaged));

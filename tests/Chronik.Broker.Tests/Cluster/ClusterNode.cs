@@ -40,6 +40,7 @@ internal sealed class ClusterNode : IAsyncDisposable
         Directory = directory;
         Disk = disk;
         StorageOptions storage = new() { DataDirectory = "/data", WalFileBytes = 256 << 10, CheckpointBytes = options.CheckpointBytes };
+        storage = storage with { TailBytes = options.TailBytes };
         if (!options.FillsAhead) storage = storage with { WalFillAheadBytes = 0 };
         Storage = NodeStorage.Open(storage, id, ReplicaCluster.ClusterId, disk, Buffers, TimeProvider.System);
         _system = ActorSystem.Create($"node-{id}", ConfigurationFactory.ParseString(Config).WithFallback(ChronikNode.DefaultConfig()));
@@ -160,6 +161,8 @@ internal sealed class ClusterNode : IAsyncDisposable
 internal sealed record ClusterOptions
 {
     public long CheckpointBytes { get; init; } = 64 << 20;
+
+    public long TailBytes { get; init; } = TailWriter.DefaultBytes;
 
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 

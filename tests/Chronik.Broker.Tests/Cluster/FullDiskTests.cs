@@ -11,10 +11,29 @@ namespace Chronik.Broker.Tests.Cluster;
 /// <summary>A node without space for its logs, while its write-ahead log still has room.</summary>
 public sealed class FullDiskTests
 {
+    // As in the disk's reserve, or when the tails have no room left: the replica meets the full disk with its first batch.
+    private static readonly ClusterOptions WithoutTails = new() { TailBytes = 0 };
+
+    [Fact]
+    public async Task A_leader_whose_tail_the_disk_has_refused_transfers_its_leadership_with_the_next_batch()
+    {
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync();
+        Partition leader = await cluster.LeaderAsync();
+        NodeId full = cluster.NodeOf(leader);
+        Fill(cluster, full);
+        await cluster.ProduceAsync(ReplicaCluster.Idempotent(0, "a"));
+        await cluster.AllShowAsync(["a"]);
+        await Eventually.TrueAsync(() => leader.View.Log.Segments[0].Tail!.LacksSpace);
+        await cluster.ProduceAsync(ReplicaCluster.Idempotent(1, "b"));
+        Assert.NotEqual(full, cluster.NodeOf(await cluster.LeaderAsync()));
+        cluster[full].Disk.Fault = null;
+        await cluster.AllShowAsync(["a", "b"]);
+    }
+
     [Fact]
     public async Task Neither_leadership_nor_consumers_are_sent_to_a_replica_that_cannot_write_its_log()
     {
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync();
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: WithoutTails);
         await cluster.ProduceAsync("a");
         await cluster.AllShowAsync(["a"]);
         Partition leader = await cluster.LeaderAsync();
@@ -34,7 +53,7 @@ public sealed class FullDiskTests
     [Fact]
     public async Task A_leader_without_disk_space_transfers_its_leadership()
     {
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync();
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: WithoutTails);
         await cluster.ProduceAsync("a");
         await cluster.AllShowAsync(["a"]);
         NodeId full = cluster.NodeOf(await cluster.LeaderAsync());
@@ -48,7 +67,7 @@ public sealed class FullDiskTests
     [Fact]
     public async Task A_new_leader_without_disk_space_transfers_its_leadership_when_another_replica_is_complete()
     {
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync();
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: WithoutTails);
         await cluster.ProduceAsync("a");
         await cluster.AllShowAsync(["a"]);
         NodeId leads = cluster.NodeOf(await cluster.LeaderAsync());
@@ -67,7 +86,7 @@ public sealed class FullDiskTests
     [Fact]
     public async Task A_follower_without_disk_space_still_applies_deletions()
     {
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync();
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: WithoutTails);
         await cluster.ProduceAsync("a");
         await cluster.AllShowAsync(["a"]);
         Partition leader = await cluster.LeaderAsync();

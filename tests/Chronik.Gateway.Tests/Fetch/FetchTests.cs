@@ -2,8 +2,10 @@ using Chronik.Broker.Partitions;
 using Chronik.Gateway.Lookups;
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 using Chronik.Replication;
+using Chronik.Storage;
 using Chronik.Storage.Testing;
 
 namespace Chronik.Gateway.Tests;
@@ -51,6 +53,7 @@ public sealed class FetchTests
         TopicImage topic = host.Node.CreateTopic("t");
         using KafkaClient client = await host.ConnectAsync();
         await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch("hello")), 9);
+        host.Node.FindLocalPartition("t", 0).Partition!.View.Log.FlushTails();
         ((MemoryDisk)host.Disk).FlipBit($"/data/logs/{new PartitionId(topic.Id, 0)}/{0:D20}.log", 16, 1); // The format of the batch.
         FetchResponse.PartitionData data = (await client.CallAsync(KafkaClient.Fetch("t", 0), 12)).Responses[0].Partitions[0];
         Assert.Equal(((short)KafkaError.KafkaStorageError, 0), (data.ErrorCode, data.Records!.Length));
@@ -64,12 +67,28 @@ public sealed class FetchTests
         host.Node.CreateTopic("t");
         using KafkaClient client = await host.ConnectAsync();
         await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch("hello")), 9);
+        host.Node.FindLocalPartition("t", 0).Partition!.View.Log.FlushTails();
         ((MemoryDisk)host.Disk).Kill();
         FetchResponse.PartitionData data = (await client.CallAsync(KafkaClient.Fetch("t", 0), 12)).Responses[0].Partitions[0];
         Assert.Equal(((short)KafkaError.KafkaStorageError, 0), (data.ErrorCode, data.Records!.Length));
         // Earlier messages to the replica are processed.
         await host.Node.FindLocalPartition("t", 0).Partition!.DeleteRecordsAsync(KafkaOffset.Zero);
         Assert.Equal(0, host.Node.Damages);
+    }
+
+    [Fact]
+    public async Task One_answer_has_batches_from_the_file_and_from_the_tail()
+    {
+        await using GatewayHost host = await GatewayHost.StartAsync(onDisk: true);
+        host.Node.CreateTopic("t");
+        PartitionLog log = host.Node.FindLocalPartition("t", 0).Partition!.View.Log;
+        using KafkaClient client = await host.ConnectAsync();
+        await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch(new string('a', 200_000))), 9);
+        log.FlushTails();
+        await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch(new string('b', 200_000))), 9);
+        FetchResponse.PartitionData data = (await client.CallAsync(KafkaClient.Fetch("t", 0), 12)).Responses[0].Partitions[0];
+        BatchWalk walk = new(((MemoryRecords)data.Records!).Memory.Span, KafkaOffset.Zero);
+        Assert.Equal((true, true, false, null), (walk.MoveNext(), walk.MoveNext(), walk.MoveNext(), walk.Damage));
     }
 
     [Fact]

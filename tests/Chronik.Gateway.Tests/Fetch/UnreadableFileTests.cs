@@ -25,6 +25,7 @@ public sealed class UnreadableFileTests
         using (KafkaClient first = await host.ConnectAsync())
         {
             foreach (int partition in (int[])[0, 0, 0, 1]) await first.CallAsync(KafkaClient.Produce("t", batch, partition: partition), 9);
+            log.FlushTails();
             using (SafeFileHandle file = File.OpenHandle(log.Segments[0].LogPath, access: FileAccess.Write, share: FileShare.ReadWrite))
                 RandomAccess.SetLength(file, log.SizeBytes - 100);
             Assert.NotNull(await Record.ExceptionAsync(() => FetchBothAsync(first, offset: 0)));
@@ -63,6 +64,7 @@ public sealed class UnreadableFileTests
         byte[] batch = KafkaClient.Batch(new string('x', 20_000));
         for (int i = 0; i < 3; i++) await rig.ProduceAsync(batch);
         PartitionLog log = LogOf(rig.Host);
+        log.FlushTails();
         ((MemoryDisk)rig.Host.Disk).LoseSector(log.Segments[0].LogPath, log.SizeBytes - 100);
 
         Assert.Equal(2 * batch.Length, ShareRig.BytesOf(await rig.FetchAsync(await rig.ConnectAsync(), records: 3)).Length);

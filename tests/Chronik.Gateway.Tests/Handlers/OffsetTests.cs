@@ -1,3 +1,4 @@
+using Chronik.Gateway.Lookups;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
@@ -109,6 +110,7 @@ public sealed class OffsetTests
         using KafkaClient client = await host.ConnectAsync();
         foreach (string topic in (string[])["damaged", "whole"])
             await client.CallAsync(KafkaClient.Produce(topic, KafkaClient.Batch("hello")), 9);
+        host.Node.FindLocalPartition("damaged", 0).Partition!.View.Log.FlushTails();
         ((MemoryDisk)host.Disk).FlipBit($"/data/logs/{new PartitionId(damaged.Id, 0)}/{0:D20}.log", 66, 1); // Inside the record.
         ListOffsetsRequest ask = new()
         {

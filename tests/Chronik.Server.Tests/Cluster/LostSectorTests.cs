@@ -96,6 +96,7 @@ public sealed class LostSectorTests : IAsyncLifetime
     {
         ChronikHost leader = await _cluster.LeaderAsync("t");
         PartitionLog log = ReplicaOf(leader)!.View.Log;
+        log.FlushTails();
         _disks[leader.Node!.Id.Value - 1].FlipBit(log.Segments[0].LogPath, Batch.Length / 2, bit: 0);
         Assert.Throws<StorageException>(() => log.Walk(KafkaOffset.Zero, log.NextOffset, Batch.Length, (in _) => { }));
         Partition[] replicas = [.. _cluster.Hosts.Select(host => ReplicaOf(host)!)];
@@ -177,6 +178,10 @@ public sealed class LostSectorTests : IAsyncLifetime
     private static Exception? Read(ChronikHost host) => Record.Exception(
         () => ReplicaOf(host)!.View.Log.ReadBatches(KafkaOffset.Zero, new KafkaOffset(1), Batch.Length).Release());
 
-    private void LoseSector(ChronikHost host, long? position) =>
-        _disks[host.Node!.Id.Value - 1].LoseSector(ReplicaOf(host)!.View.Log.Segments[0].LogPath, position);
+    private void LoseSector(ChronikHost host, long? position)
+    {
+        PartitionLog log = ReplicaOf(host)!.View.Log;
+        log.FlushTails();
+        _disks[host.Node!.Id.Value - 1].LoseSector(log.Segments[0].LogPath, position);
+    }
 }

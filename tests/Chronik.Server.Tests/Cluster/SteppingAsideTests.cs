@@ -53,9 +53,9 @@ public sealed class SteppingAsideTests : IAsyncLifetime, IDisposable
     public async Task A_producer_leaves_a_blocked_replica_and_no_other_node_may_stop()
     {
         TopicId topic = _cluster[1].Node!.Metadata.Topics["t"].Id;
-        _hooks.Writing = file =>
+        _hooks.Opening = path =>
         {
-            if (file.Path.Contains($"{new PartitionId(topic, 0)}", StringComparison.Ordinal)) _diskWorks.Wait();
+            if (path.Contains($"{new PartitionId(topic, 0)}", StringComparison.Ordinal)) _diskWorks.Wait();
         };
         _diskWorks.Reset();
         using KafkaClient waiting = await ConnectAsync(Ill);
@@ -71,6 +71,21 @@ public sealed class SteppingAsideTests : IAsyncLifetime, IDisposable
         await Eventually.TrueAsync(async () => await ProduceAsync(Ill, "single") == KafkaError.None);
         foreach (ChronikHost asked in _cluster.Hosts)
             Assert.False((await ((ChronikNode)asked.Node!).StopCheck.RunAsync(new NodeId(1)))!.Ok);
+    }
+
+    [Fact]
+    public async Task A_write_to_a_segment_that_hangs_delays_no_producer_and_costs_the_node_its_leaderships()
+    {
+        TopicId topic = _cluster[1].Node!.Metadata.Topics["t"].Id;
+        _hooks.Writing = file =>
+        {
+            if (file.Path.Contains($"{new PartitionId(topic, 0)}", StringComparison.Ordinal)) _diskWorks.Wait();
+        };
+        _diskWorks.Reset();
+        await Eventually.TrueAsync(async () => await ProduceAsync(Ill, "t") == KafkaError.None);
+
+        await Eventually.TrueAsync(() => _cluster.Hosts.All(host => LeaderOf("t", host) is { IsSome: true } leader && leader != Ill));
+        Assert.StartsWith("work is stalled: a write to a segment has made no progress", _cluster[3].Node!.Fitness.Problem);
     }
 
     [Fact]

@@ -100,6 +100,8 @@ public sealed class PlantTests
         { "ReferBeforeSync", 3, 100 },
         { "ReferBeforeName", 4, 100 },
         { "TrustIndexEnd", 1, 100 },
+        { "SyncWithoutTail", 1, 100 },
+        { "DropUnwrittenTail", 1, 100 },
         { "ReadSyncEndLate", 14, 400 },
         { "OvertakeDirect", 4, 100 },
         { "DeleteReferenced", 4, 100 },

@@ -13,6 +13,7 @@ public sealed class SnapshotAfterFullDiskTests : ReplicaRig
     [Fact]
     public void A_follower_that_had_no_space_applies_no_entries_that_a_snapshot_has_dropped()
     {
+        _disk.Free = 900; // In the reserve, batches go straight to their file.
         Start(Self, Other);
         _disk.Fault = (_, operation, path) => operation == DiskOperation.Write && path.EndsWith(".log", StringComparison.Ordinal)
             ? new StorageException("No space left on device") { IsShortage = true }
@@ -21,6 +22,7 @@ public sealed class SnapshotAfterFullDiskTests : ReplicaRig
         RunTasks();
         Assert.Equal(KafkaOffset.Zero, _replica.View.HighWatermark);
         _disk.Fault = (_, _, _) => null;
+        _disk.Free = 1 << 30;
 
         ReceiveSnapshot(new SnapshotPoint(new LogIndex(3), First, new KafkaOffset(2), KafkaOffset.Zero));
         Node.Storage.Checkpoint(Group, Assert.Single(_outside.Checkpoints), Assert.Null);

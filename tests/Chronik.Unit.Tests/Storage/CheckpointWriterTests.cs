@@ -15,7 +15,7 @@ public sealed class CheckpointWriterTests
         Make.Open(_memory).Dispose();
         _disk = new HookedDisk(_memory);
         StorageContext context = new(Make.Small() with { OwnThreads = true }, _disk, new BufferPool(), TimeProvider.System);
-        _writer = new CheckpointWriter(context, new Writeback(() => { }));
+        _writer = new CheckpointWriter(context);
     }
 
     [Fact]

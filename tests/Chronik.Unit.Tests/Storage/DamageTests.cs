@@ -57,6 +57,7 @@ public sealed class DamageTests : IDisposable
         byte[] hole = new byte[EmptyBatch.Bytes];
         EmptyBatch.WriteHole(hole, new KafkaOffset(6), new KafkaOffset(19), new LeaderEpoch(0));
         foreach (byte[] batch in (byte[][])[first, hole, Make.Batch(20, 2)]) Make.AppendTo(_log, _pool, batch);
+        _log.FlushTails();
         KafkaOffset WalkOn() => _log.Walk(new KafkaOffset(10), _log.NextOffset, maxBytes, (in _) => { });
 
         for (int bit = 0; bit < hole.Length * 8; bit++)
@@ -315,6 +316,7 @@ public sealed class DamageTests : IDisposable
             byte[] batch = Make.Batch(next, 1 + (_batches.Count % 3), 1000 + next, valueBytes: 20 + (_batches.Count * 7 % 60));
             _batches.Add(batch);
             Make.AppendTo(_log, _pool, batch);
+            _log.FlushTails(); // The tests damage the files.
         }
     }
 

@@ -27,6 +27,7 @@ public sealed class LostSectorTests : IDisposable
         _log = _storage.OpenLog(Make.GroupA, LogOptions.Default);
         _log.FailedReads.Report = _reports.Add;
         for (int i = 0; i < Batches; i++) Make.AppendTo(_log, _pool, Make.Batch(i, 1, 1000 + i, valueBytes: 20_000));
+        _log.FlushTails();
         _batchBytes = (int)(_log.SizeBytes / Batches);
     }
 

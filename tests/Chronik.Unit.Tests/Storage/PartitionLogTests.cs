@@ -333,6 +333,7 @@ public sealed class PartitionLogTests : IDisposable
         List<byte[]> kept = Fill(log, 10);
         using (FileRecords trusted = log.Read(KafkaOffset.Zero, log.NextOffset, 10_000, true)!)
             Assert.Equal(kept.Sum(batch => batch.Length), trusted.Length);
+        log.FlushTails();
         _disk.FlipBit($"/data/logs/{Make.GroupA}/{0:D20}.log", kept[0].Length + 75, 2);
         RecordBatchView bad = new(kept[1]);
         KafkaOffset behind = bad.NextOffset;
@@ -350,6 +351,7 @@ public sealed class PartitionLogTests : IDisposable
     {
         PartitionLog log = _storage.OpenLog(Make.GroupA, Tiny);
         List<byte[]> kept = Fill(log, 25);
+        log.FlushTails();
         string path = $"/data/logs/{Make.GroupA}/00000000000000000000.log";
         for (int victim = 0, position = 0; victim < 6; position += kept[victim++].Length)
         {

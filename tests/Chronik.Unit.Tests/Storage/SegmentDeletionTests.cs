@@ -20,9 +20,8 @@ public sealed class SegmentDeletionTests : IDisposable
     [LinuxFact]
     public void A_deleted_segment_shrinks_in_whole_steps()
     {
-        using IDiskFile watched = _disk.Open(_segment.LogPath, DiskOpen.ReadWrite);
         List<long> lengths = [];
-        SegmentDeletion.Delete([_segment], _disk, () => lengths.Add(watched.Length));
+        SegmentDeletion.Delete([_segment], new HookedDisk(_disk) { Truncating = lengths.Add });
         Assert.Equal([3 * Step, 2 * Step, Step], lengths);
         Assert.Empty(Directory.GetFiles(_directory));
         Assert.False(_segment.TryAcquire());
@@ -32,7 +31,7 @@ public sealed class SegmentDeletionTests : IDisposable
     public void A_reader_keeps_all_bytes()
     {
         Assert.True(_segment.TryAcquire());
-        SegmentDeletion.Delete([_segment], _disk, () => { });
+        SegmentDeletion.Delete([_segment], _disk);
         Assert.Empty(Directory.GetFiles(_directory));
         byte[] last = new byte[2];
         Assert.Equal(1, _segment.Log.Read(last, 3 * Step));
@@ -45,7 +44,7 @@ public sealed class SegmentDeletionTests : IDisposable
     {
         string backup = Path.Combine(_directory, "backup");
         Assert.True(Posix.TryLink(_segment.LogPath, backup));
-        SegmentDeletion.Delete([_segment], _disk, () => { });
+        SegmentDeletion.Delete([_segment], _disk);
         Assert.Equal([backup], Directory.GetFiles(_directory));
         Assert.Equal(_segment.Bytes, new FileInfo(backup).Length);
     }

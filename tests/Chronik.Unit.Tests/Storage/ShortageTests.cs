@@ -86,7 +86,7 @@ public sealed class ShortageTests
     [Fact]
     public void A_log_without_space_keeps_its_records_and_continues_later()
     {
-        using NodeStorage storage = Make.Open(_disk, pool: _pool);
+        using NodeStorage storage = Make.Open(_disk, Make.Small() with { TailBytes = 0 }, _pool); // As when the tails have no room left.
         PartitionLog log = storage.OpenLog(Make.GroupA, new LogOptions());
         byte[] first = Make.Batch(0, 3);
         byte[] second = Make.Batch(3, 2);

@@ -1,12 +1,16 @@
 using Chronik.Model;
 using Chronik.Storage.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Storage.Tests;
 
 /// <summary>Segments, and WAL files without syncs, are written to disk while they grow.</summary>
 public sealed class WritebackTests
 {
+    private const int GatheredBytes = TailWriter.DefaultBytes / 2;
+
     private readonly BufferPool _pool = new();
+    private readonly FakeTimeProvider _time = new(); // No tail is due for its age.
 
     [Fact]
     public void Segments_are_written_out_as_they_grow_once_each_and_never_in_one_piece()
@@ -14,7 +18,7 @@ public sealed class WritebackTests
         HookedDisk disk = new(new MemoryDisk());
         List<(string Path, long From, long Bytes)> calls = [];
         disk.StartingWriteback = (file, from, bytes) => calls.Add((file.Path, from, bytes));
-        using NodeStorage storage = Make.Open(disk, pool: _pool);
+        using NodeStorage storage = Make.Open(disk, pool: _pool, time: _time);
         PartitionLog log = storage.OpenLog(Make.GroupA, LogOptions.Default);
         const int BatchBytes = 100_000;
         for (int offset = 0; offset < 100; offset++)
@@ -28,11 +32,11 @@ public sealed class WritebackTests
         {
             Assert.EndsWith(".log", path, StringComparison.Ordinal);
             Assert.Equal(end, from);
-            Assert.InRange(bytes, Writeback.StepBytes - Environment.SystemPageSize, Writeback.StepBytes + (2 * BatchBytes));
+            Assert.InRange(bytes, TailWriter.StepBytes - BatchBytes, TailWriter.StepBytes + (2 * BatchBytes));
             end = from + bytes;
         }
 
-        Assert.InRange(log.SizeBytes - end, 0, Writeback.StepBytes + BatchBytes);
+        Assert.InRange(log.SizeBytes - end, 0, TailWriter.StepBytes + BatchBytes);
     }
 
     [Theory]
@@ -46,7 +50,7 @@ public sealed class WritebackTests
         disk.StartingWriteback = (file, from, bytes) =>
         {
             Assert.Equal(ends.GetValueOrDefault(file.Path), from);
-            Assert.InRange(bytes, Writeback.StepBytes, Writeback.StepBytes + (2 * EntryBytes));
+            Assert.InRange(bytes, TailWriter.StepBytes, TailWriter.StepBytes + (2 * EntryBytes));
             ends[file.Path] = from + bytes;
         };
         using NodeStorage storage = Make.Open(disk, Make.Small() with { WalFileBytes = 4 << 20, WalMaxBytes = 64 << 20 }, _pool);
@@ -70,7 +74,7 @@ public sealed class WritebackTests
         List<(int Round, string Path)> calls = [];
         int round = 0;
         disk.StartingWriteback = (file, _, _) => calls.Add((round, file.Path));
-        using NodeStorage storage = Make.Open(disk, pool: _pool);
+        using NodeStorage storage = Make.Open(disk, pool: _pool, time: _time);
         PartitionLog[] logs =
             [.. Enumerable.Range(0, 6).Select(n => storage.OpenLog(new PartitionId(Make.GroupA.Topic, n), LogOptions.Default))];
         for (; round < 200; round++)
@@ -95,7 +99,7 @@ public sealed class WritebackTests
             Assert.InRange(from + bytes, 1, writtenOut); // Up to the position where the system was asked to write earlier.
             dropped.Add((from, from + bytes));
         };
-        using NodeStorage storage = Make.Open(disk, pool: _pool);
+        using NodeStorage storage = Make.Open(disk, pool: _pool, time: _time);
         PartitionLog log = storage.OpenLog(Make.GroupA, LogOptions.Default);
         long[] ends = new long[3];
         int offset = 0;
@@ -128,17 +132,17 @@ public sealed class WritebackTests
             Assert.Equal(awaited, from);
             awaited = from + bytes;
         };
-        using NodeStorage storage = Make.Open(disk, pool: _pool);
+        using NodeStorage storage = Make.Open(disk, pool: _pool, time: _time);
         PartitionLog log = storage.OpenLog(Make.GroupA, LogOptions.Default);
         for (int offset = 0; offset < 60; offset++)
         {
             Make.AppendTo(log, _pool, Make.Batch(offset, 1, valueBytes: 500_000));
             storage.RunQueued();
-            storage.AwaitDisk();
-            Assert.InRange(begun - awaited, 0, Writeback.AheadBytes);
+            storage.Tails.AwaitDisk();
+            Assert.InRange(begun - awaited, 0, TailWriter.AheadBytes);
         }
 
-        Assert.InRange(begun - awaited, Writeback.AheadBytes - (2 * Writeback.StepBytes), Writeback.AheadBytes);
+        Assert.InRange(begun - awaited, TailWriter.AheadBytes - (2 * TailWriter.StepBytes), TailWriter.AheadBytes);
     }
 
     [Fact]
@@ -147,35 +151,42 @@ public sealed class WritebackTests
         HookedDisk disk = new(new MemoryDisk());
         List<string> calls = [];
         disk.StartingWriteback = (file, _, _) => calls.Add(file.Path);
-        using NodeStorage storage = Make.Open(disk, pool: _pool);
-        const int BatchBytes = 500_000;
-        for (int n = 0; n * BatchBytes < 2 * Writeback.TotalBytes; n++)
+        using NodeStorage storage = Make.Open(disk, pool: _pool, time: _time);
+        const int BatchBytes = 400_000;
+        for (int n = 0; n * BatchBytes < 2 * GatheredBytes; n++)
         {
             PartitionLog log = storage.OpenLog(new PartitionId(Make.GroupA.Topic, n), LogOptions.Default);
             Make.AppendTo(log, _pool, Make.Batch(0, 1, valueBytes: BatchBytes));
             storage.RunQueued();
-            int due = Math.Max(0, (((n + 1) * BatchBytes) - Writeback.TotalBytes + BatchBytes - 1) / BatchBytes);
-            Assert.InRange(calls.Count, due, due + 1);
-            if (due > 0) Assert.Contains($"-{due - 1}/", calls[due - 1], StringComparison.Ordinal);
+            long waiting = storage.Tails.Pool.LentBytes;
+            Assert.InRange(waiting, Math.Min(n * BatchBytes, GatheredBytes - (2 * TailWriter.StepBytes)), GatheredBytes);
         }
+
+        Assert.InRange(calls.Count, GatheredBytes / BatchBytes, 2 * GatheredBytes / BatchBytes);
+        Assert.All(calls, (path, n) => Assert.Contains($"-{n}/", path, StringComparison.Ordinal));
     }
 
     [Fact]
     public void The_number_of_writes_follows_the_bytes_and_not_the_partitions()
     {
         HookedDisk disk = new(new MemoryDisk());
-        int writes = 0;
-        disk.StartingWriteback = (_, _, _) => writes++;
-        using NodeStorage storage = Make.Open(disk, pool: _pool);
-        const int BatchBytes = 32 << 10;
-        for (int n = 0; n * BatchBytes < Writeback.TotalBytes + (8 * Writeback.StepBytes); n++)
+        List<int> rounds = [];
+        int round = 0;
+        disk.StartingWriteback = (_, _, _) => rounds.Add(round);
+        using NodeStorage storage = Make.Open(disk, pool: _pool, time: _time);
+        const int BatchBytes = 16_000;
+        PartitionLog[] logs =
+            [.. Enumerable.Range(0, 48).Select(n => storage.OpenLog(new PartitionId(Make.GroupA.Topic, n), LogOptions.Default))];
+        for (; round < 48; round++)
         {
-            PartitionLog log = storage.OpenLog(new PartitionId(Make.GroupA.Topic, n), LogOptions.Default);
-            Make.AppendTo(log, _pool, Make.Batch(0, 1, valueBytes: BatchBytes));
+            foreach (PartitionLog log in logs) Make.AppendTo(log, _pool, Make.Batch(round, 1, valueBytes: BatchBytes));
+            _time.Advance(TailWriter.MaxAge);
             storage.RunQueued();
         }
 
-        Assert.InRange(writes, 16, 17);
+        // Each round adds a step and a half. All partitions have enough for a write in the same round, but only a few may begin one.
+        Assert.InRange(rounds.Count, logs.Length, logs.Sum(log => log.SizeBytes) / (TailWriter.StepBytes / 2));
+        Assert.All(rounds.CountBy(each => each), each => Assert.InRange(each.Value, 1, 4));
     }
 
     [Fact]
@@ -184,13 +195,13 @@ public sealed class WritebackTests
         HookedDisk disk = new(new MemoryDisk());
         List<string> calls = [];
         disk.StartingWriteback = (file, _, _) => calls.Add(file.Path);
-        using NodeStorage storage = Make.Open(disk, pool: _pool);
+        using NodeStorage storage = Make.Open(disk, pool: _pool, time: _time);
         PartitionLog log = storage.OpenLog(Make.GroupA, LogOptions.Default);
         Make.AppendTo(log, _pool, Make.Batch(0, 1, valueBytes: 500_000));
         storage.DeleteGroup(Make.GroupA);
         storage.RunQueued();
         PartitionLog other = storage.OpenLog(Make.GroupB, LogOptions.Default);
-        for (int offset = 0; offset < 2 * Writeback.TotalBytes / 500_000; offset++)
+        for (int offset = 0; offset < 2 * GatheredBytes / 500_000; offset++)
         {
             Make.AppendTo(other, _pool, Make.Batch(offset, 1, valueBytes: 500_000));
             storage.RunQueued();

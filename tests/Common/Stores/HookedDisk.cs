@@ -20,6 +20,8 @@ internal sealed class HookedDisk(IDisk disk) : IDisk
 
     public Action<IDiskFile, long, long>? DroppingCache { get; set; }
 
+    public Action<long>? Truncating { get; set; }
+
     public Action<IDiskFile>? Closed { get; set; }
 
     /// <summary>Called after the sync.</summary>
@@ -119,7 +121,11 @@ internal sealed class HookedDisk(IDisk disk) : IDisk
             file.DropCache(position, length);
         }
 
-        public void Truncate(long length) => file.Truncate(length);
+        public void Truncate(long length)
+        {
+            hooks.Truncating?.Invoke(length);
+            file.Truncate(length);
+        }
 
         public void Sync()
         {

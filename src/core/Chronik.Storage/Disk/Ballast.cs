@@ -13,26 +13,32 @@ internal sealed class Ballast(IDisk disk, string directory, long length)
 
     private readonly Lock _lock = new();
     private readonly string _path = Path.Combine(directory, Name);
-    private bool? _isThere;
+    private long? _bytes;
 
-    /// <summary>True if the file is configured but does not exist.</summary>
-    public bool IsMissing => length > 0 && !Exists;
+    /// <summary>True if the file is configured, but does not exist or is too short.</summary>
+    public bool IsMissing => length > 0 && Bytes < length;
 
-    private bool Exists
+    private long Bytes
     {
-        get { lock (_lock) return _isThere ??= disk.FileExists(_path); }
+        get { lock (_lock) return _bytes ??= disk.FileExists(_path) ? Measure() : 0; }
     }
 
-    /// <summary>Deletes the file to free its space. Returns false if it did not exist.</summary>
+    /// <summary>Deletes the file to free its space. Returns false if it did not exist, or if the disk has refused.</summary>
     public bool Release()
     {
         lock (_lock)
         {
-            _isThere ??= disk.FileExists(_path);
-            if (!_isThere.Value) return false;
-            disk.Delete(_path);
-            _isThere = false;
-            return true;
+            try
+            {
+                if (!disk.FileExists(_path)) return false;
+                disk.Delete(_path);
+                _bytes = 0;
+                return true;
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                return false; // The caller handles a shortage already, and tries again.
+            }
         }
     }
 
@@ -48,12 +54,25 @@ internal sealed class Ballast(IDisk disk, string directory, long length)
                 Random.Shared.NextBytes(step);
                 for (long position = 0; position < length; position += step.Length)
                     file.Write(step.AsSpan(0, (int)Math.Min(step.Length, length - position)), position);
-                _isThere = true;
+                _bytes = length;
             }
             catch (IOException)
             {
-                if (disk.FileExists(_path)) disk.Delete(_path);
+                Release();
             }
+        }
+    }
+
+    private long Measure()
+    {
+        try
+        {
+            using IDiskFile file = disk.Open(_path, DiskOpen.Read);
+            return file.Length;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return length; // Making it again would free its space for a moment, and could fail, too.
         }
     }
 }

@@ -3,12 +3,12 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>
-/// The committed batches of one partition, in segments. Has one writer. Any number of readers work without a lock and never wait.
+/// The committed batches of one partition, in segments. Has one writer. Any number of readers never wait for its writes to disk.
 /// </summary>
 /// <remarks>
 /// The writer publishes the new end of the log in this order: index, next offset, segment size. Readers read in the opposite order, so they
-/// never see bytes whose offsets they do not know. Appends are not synced until the next checkpoint. After a crash the log ends at the last
-/// checkpoint, and the WAL has the rest, or refers to it (<see cref="Place"/>).
+/// never see bytes whose offsets they do not know. Appends go to a <see cref="SegmentTail"/>, and are not synced until the next checkpoint.
+/// After a crash the log ends at the last checkpoint, and the WAL has the rest, or refers to it (<see cref="Place"/>).
 /// <para>LogStartOffset &lt;= NextOffset, and DurableTo &lt;= NextOffset. Placed batches follow NextOffset.</para>
 /// <para>
 /// A batch is placed when it is written behind the end of the active segment before its commit, and published when readers may see it.
@@ -24,7 +24,7 @@ internal sealed class PartitionLog
     private readonly BufferPool _pool;
     private readonly TimeProvider _time;
     private readonly FailureLatch _latch;
-    private readonly Writeback _writeback;
+    private readonly TailWriter _tails;
     private readonly Ballast _ballast;
     private readonly StorageOptions _storage;
     private readonly OpenSegments _openSegments;
@@ -46,7 +46,7 @@ internal sealed class PartitionLog
     private bool _namesChanged; // True if the folder has new files, so the next checkpoint must sync it.
     private bool _closed;
 
-    internal PartitionLog(PartitionId partitionId, LogOptions options, StorageContext context, Writeback writeback, GroupFiles found)
+    internal PartitionLog(PartitionId partitionId, LogOptions options, StorageContext context, TailWriter tails, GroupFiles found)
     {
         _ballast = context.Ballast;
         _storage = context.Options;
@@ -59,7 +59,7 @@ internal sealed class PartitionLog
         _pool = context.Pool;
         _time = context.Time;
         _latch = context.Latch;
-        _writeback = writeback;
+        _tails = tails;
         Compaction = new LogCompaction(this, _disk, _latch);
         Jumps = new JumpSearch(this);
         FailedReads = new FailedReads(this);
@@ -174,7 +174,7 @@ internal sealed class PartitionLog
         if (!HasPlaced && active.HasBytesBehindEnd) return null; // The last process placed them, and the WAL refers to them.
         try
         {
-            _placed ??= new PlacedBatches(_storage.PlantedFault);
+            _placed ??= new PlacedBatches(_tails);
             return _placed.Add(active, entries, earlier, _next, RollingOptions, _time.GetUtcNow().ToUnixTimeMilliseconds());
         }
         catch (StorageException shortage) when (shortage.IsShortage)
@@ -301,7 +301,6 @@ internal sealed class PartitionLog
         foreach (Segment segment in dirty)
         {
             segment.Dirty = false;
-            _writeback.Forget(segment);
             Invariant.Require(segment.TryAcquire());
         }
 
@@ -315,6 +314,22 @@ internal sealed class PartitionLog
         return capture;
     }
 
+    /// <summary>Moves the tails to their files, for code that uses the files themselves. Thread-safe.</summary>
+    internal void FlushTails()
+    {
+        foreach (Segment segment in _segments.Where(segment => segment.Tail is not null && segment.TryAcquire()))
+        {
+            try
+            {
+                segment.Tail!.Flush();
+            }
+            finally
+            {
+                segment.Release();
+            }
+        }
+    }
+
     /// <summary>Releases all segments. Current readers can finish.</summary>
     internal void Close()
     {
@@ -324,7 +339,6 @@ internal sealed class PartitionLog
         _segments = [];
         foreach (Segment segment in segments)
         {
-            _writeback.Forget(segment);
             segment.LeaveLog();
             segment.Release();
         }
@@ -383,7 +397,7 @@ internal sealed class PartitionLog
     {
         Segment segment = SegmentFor(batches[0]);
         int count = SegmentRolling.CountThatFit(segment, batches, RollingOptions, _appendedMs);
-        segment.Log.Write(batches[..count], segment.Bytes);
+        segment.Add(batches[..count], segment.Bytes, _tails);
         return count;
     }
 
@@ -490,10 +504,8 @@ internal sealed class PartitionLog
         }
 
         Volatile.Write(ref _next, next);
-        int bytes = (int)(position - segment.Bytes);
         if (areCold) segment.MarkCold(segment.Bytes, position);
         segment.Publish(position);
-        _writeback.OnAppended(segment, bytes);
     }
 
     private void Drop(int count)
@@ -511,7 +523,6 @@ internal sealed class PartitionLog
     {
         foreach (Segment segment in segments)
         {
-            _writeback.Forget(segment);
             segment.LeaveLog();
             _removed.Add(segment);
         }

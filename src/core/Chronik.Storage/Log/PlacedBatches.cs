@@ -15,7 +15,7 @@ namespace Chronik.Storage;
 /// Placed bytes are never overwritten. If another batch is committed in their place, the segment is sealed, and the log continues in a new
 /// file.
 /// </remarks>
-internal sealed class PlacedBatches(StorageFault fault)
+internal sealed class PlacedBatches(TailWriter tails)
 {
     private readonly Queue<BatchStamp> _placed = new();
     private readonly List<BufferSlice> _writing = [];
@@ -49,7 +49,7 @@ internal sealed class PlacedBatches(StorageFault fault)
             }
 
             if (end == from) return null;
-            segment.Log.Write(CollectionsMarshal.AsSpan(_writing), start);
+            segment.Add(CollectionsMarshal.AsSpan(_writing), start, tails);
             foreach (BufferSlice batch in _writing) _placed.Enqueue(BatchStamp.Of(batch.Span));
         }
         finally
@@ -69,7 +69,7 @@ internal sealed class PlacedBatches(StorageFault fault)
         int count = 0;
         for (; count < batches.Length && _placed.TryPeek(out BatchStamp placed); count++)
         {
-            if (placed != BatchStamp.Of(batches[count].Span) && fault != StorageFault.PublishUnchecked) break;
+            if (placed != BatchStamp.Of(batches[count].Span) && tails.PlantedFault != StorageFault.PublishUnchecked) break;
             _placed.Dequeue();
         }
 

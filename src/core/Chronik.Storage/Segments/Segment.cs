@@ -22,6 +22,7 @@ internal sealed class Segment
     private readonly string _path;
     private IDiskFile? _log;
     private IDiskFile? _indexFile;
+    private volatile SegmentTail? _tail; // Null unless this process has added batches.
     private volatile OpenSegments? _openSegments; // Set while the segment is full, and in its log.
     private int _references = 1;
     private long _bytes;
@@ -108,11 +109,10 @@ internal sealed class Segment
 
     public string IndexPath => _path + ".index";
 
-    /// <summary>New bytes since the last writeback. Only <see cref="Writeback"/> uses it.</summary>
-    public int UnwrittenBytes { get; set; }
+    public SegmentTail? Tail => _tail;
 
-    /// <summary>The segment's place in the list of <see cref="Writeback"/>.</summary>
-    public LinkedListNode<Segment>? WritebackNode { get; set; }
+    /// <summary>The end of the published bytes that the file has. The others are in the tail.</summary>
+    public long BytesInFile => Math.Min(Bytes, _tail?.From ?? long.MaxValue);
 
     /// <summary>Where the last indexed batch starts; -1 while the index is empty. Only the writer uses it.</summary>
     public long IndexedTo { get; set; }
@@ -181,7 +181,7 @@ internal sealed class Segment
     /// <summary>Closes the files, unless the segment has readers. The next access opens them again. Only the writer calls this.</summary>
     public void CloseFiles()
     {
-        if (_log is null && _indexFile is null) return;
+        if ((_log is null && _indexFile is null) || _tail is { From: < long.MaxValue }) return;
         if (Interlocked.CompareExchange(ref _references, Closing, 1) != 1) return;
         _log?.Dispose();
         _indexFile?.Dispose();
@@ -226,6 +226,7 @@ internal sealed class Segment
         int left = Interlocked.Decrement(ref _references);
         Invariant.Require(left >= 0);
         if (left > 0) return false;
+        _tail?.Discard();
         _log?.Dispose();
         _indexFile?.Dispose();
         return true;
@@ -237,6 +238,10 @@ internal sealed class Segment
         _disk.Delete(LogPath);
         if (_disk.FileExists(IndexPath)) _disk.Delete(IndexPath);
     }
+
+    /// <inheritdoc cref="SegmentTail.Add"/>
+    public void Add(ReadOnlySpan<BufferSlice> batches, long position, TailWriter tails) =>
+        (_tail ??= new SegmentTail(this, tails)).Add(batches, position);
 
     public void Publish(long bytes) => Volatile.Write(ref _bytes, bytes);
 
@@ -255,6 +260,7 @@ internal sealed class Segment
     {
         try
         {
+            _tail?.Discard(); // The checkpoint has written the published bytes. The others must not come back.
             Log.Truncate(Bytes);
         }
         catch (StorageException shortage) when (shortage.IsShortage)
@@ -265,20 +271,19 @@ internal sealed class Segment
 
     /// <summary>
     /// Starts to write new bytes to disk. Leaves out the last page, which will change again. Also drops older cold pages from the page
-    /// cache. Does nothing if the files are closed. Only the maintenance thread calls this.
+    /// cache. Does nothing if the files are closed. Only the <see cref="TailWriter"/> calls this, while it holds the segment.
     /// </summary>
     /// <returns>The part of the file that the disk is writing.</returns>
-    public (long From, long Bytes) StartWriteback()
+    public (long From, long Bytes) StartWriteback(int minBytes)
     {
-        long end = Bytes & -Environment.SystemPageSize;
+        long end = BytesInFile & -Environment.SystemPageSize;
         (long From, long Bytes) part = (_writtenBackTo, end - _writtenBackTo);
-        if (part.Bytes <= 0 || Volatile.Read(ref _log) is null || !TryAcquire()) return (end, 0);
+        if (part.Bytes < minBytes || Volatile.Read(ref _log) is null) return (end, 0);
         Log.StartWriteback(part.From, part.Bytes);
         long from = Math.Max(Volatile.Read(ref _coldFrom), _writtenBackTo - DropBytes);
         long to = Math.Min(Volatile.Read(ref _coldTo), _writtenBackTo);
         if (from < to) Log.DropCache(from, to - from);
         _writtenBackTo = end;
-        Release();
         return part;
     }
 

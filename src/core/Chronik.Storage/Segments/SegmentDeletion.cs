@@ -16,8 +16,7 @@ internal static class SegmentDeletion
 
     /// <param name="removed">Segments whose reference count still includes the log. Each is released and leaves the list.</param>
     /// <param name="disk">The segments' disk.</param>
-    /// <param name="afterStep">Work that must not wait for the whole deletion.</param>
-    public static void Delete(List<Segment> removed, IDisk disk, Action afterStep)
+    public static void Delete(List<Segment> removed, IDisk disk)
     {
         while (removed is [Segment segment, ..])
         {
@@ -27,16 +26,15 @@ internal static class SegmentDeletion
             bool hasReaders = !segment.Release();
 
             // A reader, or a backup made of hard links, still needs the bytes.
-            if (!hasReaders && file?.Handle is { } handle && Posix.HasNoName(handle)) Shrink(file, afterStep);
+            if (!hasReaders && file?.Handle is { } handle && Posix.HasNoName(handle)) Shrink(file);
         }
     }
 
-    private static void Shrink(IDiskFile file, Action afterStep)
+    private static void Shrink(IDiskFile file)
     {
         for (long steps = (file.Length - 1) / StepBytes; steps > 0; steps--)
         {
             if (!TryTruncate(file, steps * StepBytes)) return;
-            afterStep();
         }
     }
 

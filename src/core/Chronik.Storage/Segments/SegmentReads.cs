@@ -15,14 +15,18 @@ internal static class SegmentReads
     private const int PageBytes = 4096; // The page cache reads no less, so a lost sector takes its page with it.
 
     /// <summary>
-    /// Reads until the span is full or the file ends. A sector that the disk has lost counts as the end of the file. Other errors say
-    /// nothing about the data, so they are thrown.
+    /// Reads from the file and its tail until the span is full or they end. A sector that the disk has lost counts as the end. Other errors
+    /// say nothing about the data, so they are thrown.
     /// </summary>
     public static int Read(this Segment segment, Span<byte> bytes, long position) => segment.Read(segment.Log, bytes, position);
 
     /// <summary>Like the other overload, through a separate handle of the segment's file.</summary>
-    public static int Read(this Segment segment, IDiskFile file, Span<byte> bytes, long position) =>
-        segment.ReadUpToLoss(file, isIndex: false, bytes, position);
+    public static int Read(this Segment segment, IDiskFile file, Span<byte> bytes, long position)
+    {
+        (int inFile, int copied) = segment.Tail?.CopyTo(bytes, position) ?? (bytes.Length, 0);
+        int read = inFile == 0 ? 0 : segment.ReadUpToLoss(file, isIndex: false, bytes[..inFile], position);
+        return read < inFile ? read : read + copied;
+    }
 
     /// <summary>Like <see cref="Read(Segment, Span{byte}, long)"/>, for bytes that the file must have: its end is a failure, too.</summary>
     public static int ReadPublished(this Segment segment, Span<byte> bytes, long position)

@@ -22,6 +22,7 @@ internal sealed class SegmentSync(Segment segment)
         {
             if (_failure is not null) throw new IOException(_failure.Message, _failure);
             long placedTo = segment.PlacedTo; // Batches that are placed from now on need the next sync.
+            if (fault != StorageFault.SyncWithoutTail) segment.Tail?.Flush();
             try
             {
                 if (fault != StorageFault.ReferBeforeSync) file.Sync();

@@ -304,7 +304,7 @@ internal sealed class WalWriter
     {
         WalFile file = _current!;
         long bytes = file.End - _writtenBackTo;
-        if (bytes < Writeback.StepBytes) return;
+        if (bytes < TailWriter.StepBytes) return;
         _stalls?.Begin();
         file.File.StartWriteback(_writtenBackTo, bytes);
         _stalls?.End();

@@ -31,6 +31,7 @@ internal sealed class FitnessMonitor : IDisposable
     private readonly ITimer _timer;
     private readonly List<FitnessReport> _peers = [];
     private ProgressWatch _wal;
+    private ProgressWatch _tails;
     private ProgressWatch _inspections;
     private long[] _syncTimes; // Copies of the counts at the last inspection.
     private long[] _writeTimes;
@@ -120,13 +121,15 @@ internal sealed class FitnessMonitor : IDisposable
     {
         TimeSpan elapsed = TakeElapsedTime();
         _wal.Look(_storage.Wal.QueueBytes > 0 ? _storage.Wal.EndedRounds : null, elapsed);
+        _tails.Look(_storage.Tails.RunningWrite, elapsed);
         _inspections.Look(Volatile.Read(ref _inspectionsEnded), elapsed);
 
         // One interval passes between inspections anyway. The second one is for the phase: a cause that all nodes share shows on all.
         WorkWait inspection = new(
             Volatile.Read(ref _isLookingAtFolder) ? "a look at the data folder" : "the thread pool",
             _inspections.Wait - (2 * _limits.InspectionInterval));
-        return new WorkWait("a write to the disk", _wal.Wait).OrLonger(_node.Steps.FindLongest(elapsed)).OrLonger(inspection);
+        return new WorkWait("a write to the disk", _wal.Wait).OrLonger(new WorkWait("a write to a segment", _tails.Wait))
+            .OrLonger(_node.Steps.FindLongest(elapsed)).OrLonger(inspection);
     }
 
     /// <summary>The time since the last verdict, without a pause of the whole process: no work could advance then.</summary>

@@ -14,6 +14,9 @@ internal sealed class SegmentRecords(FileRecords records) : Records
 
     public long Position => records.Position;
 
+    /// <inheritdoc cref="FileRecords.LengthInFile"/>
+    public int LengthInFile => records.LengthInFile;
+
     public override void CopyTo(Span<byte> destination) => records.CopyTo(destination);
 
     /// <exception cref="StorageException">The disk has failed. The replica knows, and the next fetch ends before these bytes.</exception>

@@ -150,8 +150,9 @@ internal sealed partial class SocketResponseSender : ResponseSender
     {
         while (_partSent < part.Length && budget > 0)
         {
-            int wanted = Math.Min(part.Length - _partSent, SendFileBytes);
-            long position = part.File!.Position + _partSent;
+            int wanted = Math.Min(part.File!.LengthInFile - _partSent, SendFileBytes);
+            if (wanted <= 0) return SendPiece(part);
+            long position = part.File.Position + _partSent;
             nint sent = CallSendfile(part, ref position, wanted, out int errno);
             if (sent > 0)
             {
