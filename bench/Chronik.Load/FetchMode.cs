@@ -106,6 +106,11 @@ internal static class FetchMode
             int partitions = connection.EnsureTopic(options);
             long[] end = connection.ListOffsets(options.Topic, partitions, -1);
             long[] at = connection.ListOffsets(options.Topic, partitions, -2);
+            if (options.Follows)
+            {
+                (at, end) = (end, [.. Enumerable.Repeat(long.MaxValue, partitions)]);
+            }
+
             long deadline = Stopwatch.GetTimestamp() + (long)(options.Duration.TotalSeconds * Stopwatch.Frequency);
             while (Stopwatch.GetTimestamp() < deadline)
             {

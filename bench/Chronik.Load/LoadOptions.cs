@@ -36,6 +36,7 @@ internal sealed class LoadOptions
           --members N        rebalance, groups, share: members of a group (10)
           --heartbeat MS     rebalance: the group's heartbeat interval (the broker's)
           --tls              produce, fetch: encrypt the connections, and accept any certificate
+          --follow           fetch: begin at the topic's end, and read new records until the time is over
           --max-bytes N      fetch: at most so much in a response, a sixth of it a partition (6 MiB)
           --pid N[,N]        the brokers' processes: adds their CPU seconds and memory, all together
           --exec COMMAND     gap: run with sh after a third of the time; {leader} stands for the leader of partition 0
@@ -83,6 +84,8 @@ internal sealed class LoadOptions
 
     public bool Tls { get; private set; }
 
+    public bool Follows { get; private set; }
+
     public int MaxBytes { get; private set; } = 6 << 20;
 
     public int[] Pids { get; private set; } = [];
@@ -94,10 +97,11 @@ internal sealed class LoadOptions
         LoadOptions options = new() { Mode = args[0] };
         for (int i = 1; i < args.Length; i++)
         {
-            if (args[i] is "--idempotent" or "--tls")
+            if (args[i] is "--idempotent" or "--tls" or "--follow")
             {
                 options.Idempotent |= args[i] == "--idempotent";
                 options.Tls |= args[i] == "--tls";
+                options.Follows |= args[i] == "--follow";
                 continue;
             }
 

@@ -1,20 +1,23 @@
-"""The rows of `run` with loads that short benchmarks leave out: keyed records, many producers, retention and a backlog."""
+"""The rows of `run` with loads that short benchmarks leave out: keyed records, many producers, retention, and consumers beside a producer."""
 import os
+import time
 from argparse import Namespace
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 from brokers import Broker, evict, in_turn
-from rig.common import Table, progress
+from rig.common import Report, Table, progress
 from rig.contestants import names, running
-from rig.warm_up import warm_up
+from rig.warm_up import delete_topic, warm_up
 
-ROWS = ["keyed", "producers", "retention", "backlog"]
+ROWS = ["keyed", "producers", "retention", "following", "lagging", "backlog"]
 REQUEST_BYTES = 6 * 16 * 1033  # With the defaults of the load generator.
+LAG_SECONDS = 30
 
 
 def measure(options: Namespace, rows: list[str], home: str | None, work: str, table: Table) -> None:
-    for row, run in zip(ROWS, (keyed, producers, retention, backlog), strict=True):
+    for row, run in zip(ROWS, (keyed, producers, retention, following, lagging, backlog), strict=True):
         if row in rows:
             progress(f"{row}: starting")
             with running(options, home, work, names(options, home)) as brokers:
@@ -58,6 +61,38 @@ def retention(options: Namespace, brokers: list[Broker], table: Table) -> None:
         report = broker.load("produce", "--topic", "short", *shape, "--rate", 40_000, "--seconds", options.retention_seconds)
         table.add(f"{label}: ack p99", "ms", broker.name, report.get("p99_ms"), cache=("<=", 1))
         table.add(f"{label}: ack p99.9", "ms", broker.name, report.get("p999_ms"))
+
+
+def following(options: Namespace, brokers: list[Broker], table: Table) -> None:
+    label = "a producer at full speed, and two consumers at the end"
+
+    def both(broker: Broker, _: str, *flags: object) -> Report:
+        broker.load("produce", *flags, "--requests", 1)
+        with ThreadPoolExecutor() as pool:
+            producer = pool.submit(broker.load, "produce", *flags)
+            report = broker.load("fetch", *flags, "--follow", "--conns", 2)
+        producer.result()
+        return report
+
+    for broker in brokers:
+        warm_up(options, broker, loads=[partial(both, broker)])
+    for broker in turns(options, brokers, label):
+        report = both(broker, "produce", "--topic", "followed", "--seconds", options.seconds)
+        table.add(f"{label}: both consumers", "MB/s", broker.name, report.get("mb_s"))
+        table.add(f"{label}: broker CPU for what they read", "s/GB", broker.name, report.get("broker_cpu_s_per_gb"))
+
+
+def lagging(options: Namespace, brokers: list[Broker], table: Table) -> None:
+    label = f"a consumer catches up with {LAG_SECONDS} s of 40 MB/s"
+    for broker in brokers:
+        warm_up(options, broker)
+        broker.load("produce", "--topic", "warm", "--seconds", 2)
+        broker.load("fetch", "--topic", "warm")
+    for broker in turns(options, brokers, label):
+        topic = f"lag-{time.monotonic_ns()}"  # A second read would find even those records in the page cache that the first has not.
+        broker.load("produce", "--topic", topic, "--rate", 40_000, "--seconds", LAG_SECONDS)
+        table.add(label, "MB/s", broker.name, broker.load("fetch", "--topic", topic, "--seconds", 600).get("mb_s"))
+        delete_topic(broker, topic)
 
 
 def backlog(options: Namespace, brokers: list[Broker], table: Table) -> None:
