@@ -64,13 +64,13 @@ def retention(options: Namespace, brokers: list[Broker], table: Table) -> None:
 
 
 def following(options: Namespace, brokers: list[Broker], table: Table) -> None:
-    label = "a producer at full speed, and two consumers at the end"
+    label = "a producer at full speed, and twelve consumers at the end"
 
     def both(broker: Broker, _: str, *flags: object) -> Report:
         broker.load("produce", *flags, "--requests", 1)
         with ThreadPoolExecutor() as pool:
             producer = pool.submit(broker.load, "produce", *flags)
-            report = broker.load("fetch", *flags, "--follow", "--conns", 2)
+            report = broker.load("fetch", *flags, "--follow", "--conns", 12)
         producer.result()
         return report
 
@@ -78,7 +78,7 @@ def following(options: Namespace, brokers: list[Broker], table: Table) -> None:
         warm_up(options, broker, loads=[partial(both, broker)])
     for broker in turns(options, brokers, label):
         report = both(broker, "produce", "--topic", "followed", "--seconds", options.seconds)
-        table.add(f"{label}: both consumers", "MB/s", broker.name, report.get("mb_s"))
+        table.add(f"{label}: all consumers", "MB/s", broker.name, report.get("mb_s"))
         table.add(f"{label}: broker CPU for what they read", "s/GB", broker.name, report.get("broker_cpu_s_per_gb"))
 
 

@@ -90,6 +90,19 @@ public sealed class SegmentTailTests
     }
 
     [Fact]
+    public void A_reader_moves_its_batches_to_the_file_unless_the_disk_refuses()
+    {
+        using NodeStorage storage = Open(out PartitionLog log);
+        Make.Fill(log, _pool, 2);
+        using FileRecords records = log.Read(KafkaOffset.Zero, log.NextOffset, maxBytes: 1_000, atLeastOneBatch: true)!;
+        FailWrites(new IOException("Input/output error"));
+        Assert.False(records.TryMoveToFile());
+        _disk.Fault = null;
+        Assert.True(records.TryMoveToFile());
+        Assert.Equal(records.Length, FileBytes);
+    }
+
+    [Fact]
     public void A_disk_that_is_slow_to_refuse_keeps_no_thread_busy()
     {
         using NodeStorage storage = Open(out PartitionLog log);

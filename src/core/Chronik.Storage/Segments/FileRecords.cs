@@ -25,15 +25,15 @@ internal sealed class FileRecords : Records
     /// <summary>The file, for sendfile; null on a disk without handles. Valid until disposed.</summary>
     public SafeFileHandle? Handle => Segment.Log.Handle;
 
-    /// <summary>How many of the first bytes the file has. The others are in memory, and only the methods that copy find them.</summary>
-    public int LengthInFile => (int)Math.Clamp(Segment.BytesInFile - Position, 0, _length);
-
     /// <summary>True if more batches may be read: they did not fit, or are in the next segment.</summary>
     public bool HasMore { get => _hasMore; init => _hasMore = value; }
 
     internal bool BeginsEmpty { get; init; }
 
     private Segment Segment => _segment ?? throw new ObjectDisposedException(nameof(FileRecords));
+
+    /// <summary>Makes sure that the file has the batches, for sendfile. After false, only the methods that copy find them.</summary>
+    public bool TryMoveToFile() => Position + _length <= Segment.BytesInFile || Segment.Tail!.TryFlush();
 
     /// <exception cref="StorageException">The file is shorter than before, or the disk has lost a part of it.</exception>
     public override void CopyTo(Span<byte> destination) => CopyPart(from: 0, destination[..Length]);

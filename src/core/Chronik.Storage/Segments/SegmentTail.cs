@@ -111,7 +111,22 @@ internal sealed class SegmentTail(Segment segment, TailWriter writer)
         }
     }
 
-    /// <summary>Drops the present bytes, which nobody may need any more.</summary>
+    /// <summary>As <see cref="Flush"/>, for a reader. The <see cref="TailWriter"/> repeats a write that fails, and handles that.</summary>
+    public bool TryFlush()
+    {
+        if (LacksSpace || writer.HasStorageFailed) return false;
+        try
+        {
+            Flush();
+            return true;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Drops the tail without writing it: the segment has no readers left, or the tail has only uncommitted batches.</summary>
     public void Discard()
     {
         lock (_flushLock)

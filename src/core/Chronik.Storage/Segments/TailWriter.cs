@@ -44,6 +44,8 @@ internal sealed class TailWriter(StorageContext context, DiskSpace space)
     /// <summary>A number that is different for each write; null between writes. While it stays the same, the disk hangs.</summary>
     public long? RunningWrite => Volatile.Read(ref _steps) is var steps && long.IsOddInteger(steps) ? steps : null;
 
+    public bool HasStorageFailed => context.Latch.Failure is not null;
+
     public StorageFault PlantedFault => context.Options.PlantedFault;
 
     /// <summary>False in the disk's reserve, too: a checkpoint that frees space must not wait for a tail that does not fit.</summary>
@@ -100,7 +102,7 @@ internal sealed class TailWriter(StorageContext context, DiskSpace space)
         while (TakeDue(began) is { } tail)
         {
             any = true;
-            if (context.Latch.Failure is not null || !tail.Segment.TryAcquire()) continue;
+            if (HasStorageFailed || !tail.Segment.TryAcquire()) continue;
             Interlocked.Increment(ref _steps);
             try
             {

@@ -14,8 +14,8 @@ internal sealed class SegmentRecords(FileRecords records) : Records
 
     public long Position => records.Position;
 
-    /// <inheritdoc cref="FileRecords.LengthInFile"/>
-    public int LengthInFile => records.LengthInFile;
+    /// <inheritdoc cref="FileRecords.TryMoveToFile"/>
+    public bool TryMoveToFile() => records.TryMoveToFile();
 
     public override void CopyTo(Span<byte> destination) => records.CopyTo(destination);
 

@@ -148,10 +148,11 @@ internal sealed partial class SocketResponseSender : ResponseSender
 
     private bool SendFile(ResponsePart part, ref int budget)
     {
+        // One write serves all consumers at the end, whereas each would need its own copy of the tail.
+        if (!part.File!.TryMoveToFile()) return SendPiece(part);
         while (_partSent < part.Length && budget > 0)
         {
-            int wanted = Math.Min(part.File!.LengthInFile - _partSent, SendFileBytes);
-            if (wanted <= 0) return SendPiece(part);
+            int wanted = Math.Min(part.Length - _partSent, SendFileBytes);
             long position = part.File.Position + _partSent;
             nint sent = CallSendfile(part, ref position, wanted, out int errno);
             if (sent > 0)
