@@ -17,11 +17,14 @@ public sealed class OAuthTests
         TimeSpan lifetime = TimeSpan.FromSeconds(4);
         await using TokenIssuer issuer = await TokenIssuer.StartAsync(lifetime);
         await using ChronikBroker broker = await ChronikBroker.StartAsync(issuer.Configure);
-        await using ChronikClient client = new(broker.BootstrapServers, o =>
+
+        // The first token and the first login compile much code. On a busy machine, that may take longer than the token lasts.
+        await Eventually.TrueAsync(async () =>
         {
-            o.Timeout = Eventually.Timeout;
-            o.GetLogin = async cancel => ChronikLogin.WithToken(await issuer.TokenAsync(cancel));
+            await using ChronikClient first = Connect();
+            return await Record.ExceptionAsync(() => first.SendAsync("first", "x")) is null;
         });
+        await using ChronikClient client = Connect();
         ConcurrentDictionary<string, bool> done = new();
         using CancellationTokenSource stop = new();
         Task worker = client.ProcessAsync<string>(
@@ -40,6 +43,12 @@ public sealed class OAuthTests
         await stop.CancelAsync();
         await worker;
         Assert.Equal(sent, done.Count);
+
+        ChronikClient Connect() => new(broker.BootstrapServers, o =>
+        {
+            o.Timeout = Eventually.Timeout;
+            o.GetLogin = async cancel => ChronikLogin.WithToken(await issuer.TokenAsync(cancel));
+        });
     }
 
     [Fact]
