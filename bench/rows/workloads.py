@@ -70,7 +70,7 @@ def following(options: Namespace, brokers: list[Broker], table: Table) -> None:
         broker.load("produce", *flags, "--requests", 1)
         with ThreadPoolExecutor() as pool:
             producer = pool.submit(broker.load, "produce", *flags)
-            report = broker.load("fetch", *flags, "--follow", "--conns", 12)
+            report: Report = broker.load("fetch", *flags, "--follow", "--conns", 12)
         producer.result()
         return report
 
