@@ -3,7 +3,7 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>
-/// The committed batches of one partition, in segments. Has one writer. Any number of readers never wait for its writes to disk.
+/// The committed batches of one partition, in segments. Has one writer, and any number of readers on other threads.
 /// </summary>
 /// <remarks>
 /// The writer publishes the new end of the log in this order: index, next offset, segment size. Readers read in the opposite order, so they
