@@ -103,6 +103,29 @@ public sealed class SegmentTailTests
     }
 
     [Fact]
+    public async Task A_reader_does_not_wait_for_the_write_of_another_thread()
+    {
+        using ManualResetEventSlim writing = new(), mayEnd = new();
+        HookedDisk disk = new(_disk);
+        using NodeStorage storage = Make.Open(disk, pool: _pool, time: _time);
+        PartitionLog log = storage.OpenLog(Make.GroupA, LogOptions.Default);
+        List<byte[]> batches = Make.Fill(log, _pool, 2);
+        using FileRecords records = log.Read(KafkaOffset.Zero, log.NextOffset, maxBytes: 1_000, atLeastOneBatch: true)!;
+        disk.Writing = _ =>
+        {
+            writing.Set();
+            mayEnd.Wait(Eventually.Timeout);
+        };
+        Task flush = Task.Run(log.FlushTails);
+        Assert.True(writing.Wait(Eventually.Timeout));
+        Assert.False(records.TryMoveToFile());
+        Assert.Equal(batches.SelectMany(batch => batch), Make.ReadAll(log, KafkaOffset.Zero));
+        mayEnd.Set();
+        await flush;
+        Assert.True(records.TryMoveToFile());
+    }
+
+    [Fact]
     public void A_disk_that_is_slow_to_refuse_keeps_no_thread_busy()
     {
         using NodeStorage storage = Open(out PartitionLog log);
@@ -142,6 +165,17 @@ public sealed class SegmentTailTests
         Assert.Equal((false, 300), (larger.IsMissing, _disk.List("/data").Single().Length));
         _disk.Fault = (_, _, _) => new IOException("Read-only file system");
         Assert.False(larger.Release());
+    }
+
+    [Fact]
+    public void A_ballast_that_was_deleted_by_hand_is_missed_after_a_full_disk()
+    {
+        _disk.CreateDirectory("/data");
+        Ballast ballast = new(_disk, "/data", length: 100);
+        ballast.Make();
+        _disk.Delete($"/data/{Ballast.Name}");
+        Assert.False(ballast.Release());
+        Assert.True(ballast.IsMissing);
     }
 
     [Fact]

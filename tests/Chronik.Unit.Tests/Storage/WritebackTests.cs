@@ -32,11 +32,11 @@ public sealed class WritebackTests
         {
             Assert.EndsWith(".log", path, StringComparison.Ordinal);
             Assert.Equal(end, from);
-            Assert.InRange(bytes, TailWriter.StepBytes - BatchBytes, TailWriter.StepBytes + (2 * BatchBytes));
+            Assert.InRange(bytes, Writeback.StepBytes - BatchBytes, Writeback.StepBytes + (2 * BatchBytes));
             end = from + bytes;
         }
 
-        Assert.InRange(log.SizeBytes - end, 0, TailWriter.StepBytes + BatchBytes);
+        Assert.InRange(log.SizeBytes - end, 0, Writeback.StepBytes + BatchBytes);
     }
 
     [Theory]
@@ -50,7 +50,7 @@ public sealed class WritebackTests
         disk.StartingWriteback = (file, from, bytes) =>
         {
             Assert.Equal(ends.GetValueOrDefault(file.Path), from);
-            Assert.InRange(bytes, TailWriter.StepBytes, TailWriter.StepBytes + (2 * EntryBytes));
+            Assert.InRange(bytes, Writeback.StepBytes, Writeback.StepBytes + (2 * EntryBytes));
             ends[file.Path] = from + bytes;
         };
         using NodeStorage storage = Make.Open(disk, Make.Small() with { WalFileBytes = 4 << 20, WalMaxBytes = 64 << 20 }, _pool);
@@ -138,11 +138,26 @@ public sealed class WritebackTests
         {
             Make.AppendTo(log, _pool, Make.Batch(offset, 1, valueBytes: 500_000));
             storage.RunQueued();
-            storage.Tails.AwaitDisk();
-            Assert.InRange(begun - awaited, 0, TailWriter.AheadBytes);
+            storage.Tails.Writeback.AwaitDisk();
+            Assert.InRange(begun - awaited, 0, Writeback.AheadBytes);
         }
 
-        Assert.InRange(begun - awaited, TailWriter.AheadBytes - (2 * TailWriter.StepBytes), TailWriter.AheadBytes);
+        Assert.InRange(begun - awaited, Writeback.AheadBytes - (2 * Writeback.StepBytes), Writeback.AheadBytes);
+    }
+
+    [Fact]
+    public void A_long_range_goes_to_the_disk_in_steps_that_each_show_progress()
+    {
+        HookedDisk disk = new(new MemoryDisk());
+        using NodeStorage storage = Make.Open(disk, pool: _pool, time: _time);
+        List<(long? Write, long Bytes)> calls = [];
+        disk.StartingWriteback = (_, _, bytes) => calls.Add((storage.Tails.RunningWrite, bytes));
+        PartitionLog log = storage.OpenLog(Make.GroupA, LogOptions.Default);
+        for (int offset = 0; offset < 30; offset++) Make.AppendTo(log, _pool, Make.Batch(offset, 1, valueBytes: 500_000));
+        storage.RunQueued();
+        Assert.Equal(log.SizeBytes & -Environment.SystemPageSize, calls.Sum(call => call.Bytes));
+        Assert.All(calls, call => Assert.InRange(call.Bytes, 1, Writeback.LargestStepBytes));
+        Assert.Distinct(calls.Select(call => call.Write!.Value));
     }
 
     [Fact]
@@ -159,7 +174,7 @@ public sealed class WritebackTests
             Make.AppendTo(log, _pool, Make.Batch(0, 1, valueBytes: BatchBytes));
             storage.RunQueued();
             long waiting = storage.Tails.Pool.LentBytes;
-            Assert.InRange(waiting, Math.Min(n * BatchBytes, GatheredBytes - (2 * TailWriter.StepBytes)), GatheredBytes);
+            Assert.InRange(waiting, Math.Min(n * BatchBytes, GatheredBytes - (2 * Writeback.StepBytes)), GatheredBytes);
         }
 
         Assert.InRange(calls.Count, GatheredBytes / BatchBytes, 2 * GatheredBytes / BatchBytes);
@@ -185,7 +200,7 @@ public sealed class WritebackTests
         }
 
         // Each round adds a step and a half. All partitions have enough for a write in the same round, but only a few may begin one.
-        Assert.InRange(rounds.Count, logs.Length, logs.Sum(log => log.SizeBytes) / (TailWriter.StepBytes / 2));
+        Assert.InRange(rounds.Count, logs.Length, logs.Sum(log => log.SizeBytes) / (Writeback.StepBytes / 2));
         Assert.All(rounds.CountBy(each => each), each => Assert.InRange(each.Value, 1, 4));
     }
 

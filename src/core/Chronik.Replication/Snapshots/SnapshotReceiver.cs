@@ -81,7 +81,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
                 if (_isInstalling) break;
                 if (appended.End > _end) _end = appended.End;
                 _appended = appended.End;
-                _node.Storage.Tails.AwaitDisk(); // Writes for other partitions must not queue behind the snapshot's writes.
+                _node.Storage.Tails.Writeback.AwaitDisk(); // Writes for other partitions must not queue behind the snapshot's.
                 ResetTimeout(); // The sender's messages may still wait to be read.
                 if (_storeCatchUp is not null) ContinueFromStore();
                 else Acknowledge();

@@ -270,13 +270,13 @@ internal sealed class Segment
     }
 
     /// <summary>
-    /// Starts to write new bytes to disk. Leaves out the last page, which will change again. Also drops older cold pages from the page
-    /// cache. Does nothing if the files are closed. Only the <see cref="TailWriter"/> calls this, while it holds the segment.
+    /// Starts to write new bytes before a position to disk. Leaves out the last page, which will change again. Also drops older cold pages
+    /// from the page cache. Does nothing if the files are closed. Only <see cref="Writeback"/> calls this, while the segment is held.
     /// </summary>
     /// <returns>The part of the file that the disk is writing.</returns>
-    public (long From, long Bytes) StartWriteback(int minBytes)
+    public (long From, long Bytes) StartWriteback(long before, int minBytes, int maxBytes)
     {
-        long end = BytesInFile & -Environment.SystemPageSize;
+        long end = Math.Min(before, _writtenBackTo + maxBytes) & -Environment.SystemPageSize;
         (long From, long Bytes) part = (_writtenBackTo, end - _writtenBackTo);
         if (part.Bytes < minBytes || Volatile.Read(ref _log) is null) return (end, 0);
         Log.StartWriteback(part.From, part.Bytes);

@@ -111,10 +111,13 @@ internal sealed class SegmentTail(Segment segment, TailWriter writer)
         }
     }
 
-    /// <summary>As <see cref="Flush"/>, for a reader. The <see cref="TailWriter"/> repeats a write that fails, and handles that.</summary>
+    /// <summary>
+    /// As <see cref="Flush"/>, for a reader, which does not wait for another thread's write. The <see cref="TailWriter"/> repeats a write
+    /// that fails, and handles that.
+    /// </summary>
     public bool TryFlush()
     {
-        if (LacksSpace || writer.HasStorageFailed) return false;
+        if (LacksSpace || writer.HasStorageFailed || !_flushLock.TryEnter()) return false;
         try
         {
             Flush();
@@ -123,6 +126,10 @@ internal sealed class SegmentTail(Segment segment, TailWriter writer)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return false;
+        }
+        finally
+        {
+            _flushLock.Exit();
         }
     }
 

@@ -5,21 +5,10 @@ namespace Chronik.Storage;
 /// <summary>
 /// The code of the thread that moves tails to their files, and the account of their memory (docs/decisions/tails.md). Thread-safe.
 /// </summary>
-/// <remarks>
-/// It also sends the written bytes on to the disk in small steps. Otherwise the system would write tens of megabytes at once, when the
-/// pages are 30 s old or a checkpoint syncs them, and the WAL's next sync would wait for that. Partitions of one topic grow at the same
-/// speed. So that they are not all due at once, each step also needs as many new bytes of the whole node.
-/// </remarks>
 internal sealed class TailWriter(StorageContext context, DiskSpace space)
 {
     /// <summary>See <see cref="StorageOptions.TailBytes"/>.</summary>
     public const int DefaultBytes = 32 << 20;
-
-    /// <summary>A tail of this size is due. A disk writes it in about 1 ms.</summary>
-    public const int StepBytes = 512 << 10;
-
-    /// <summary>How many bytes a bulk writer may be ahead of the disk. WAL syncs wait behind these bytes.</summary>
-    public const int AheadBytes = 16 << 20;
 
     /// <summary>A tail of this age is due, so that a quiet partition keeps no memory.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromMilliseconds(200);
@@ -30,16 +19,16 @@ internal sealed class TailWriter(StorageContext context, DiskSpace space)
     private readonly LinkedList<GatheringTail> _gathering = new(); // The tails that are not due yet, oldest first.
     private readonly Dictionary<SegmentTail, LinkedListNode<GatheringTail>> _places = [];
     private readonly Queue<SegmentTail> _due = new();
-    private readonly Queue<StartedWrite> _inFlight = new();
     private long _gatheredBytes; // Sum of _gathering.
     private long _sinceDue; // New bytes of all tails since one became due.
-    private long _sinceWriteback;
-    private long _bytesInFlight; // Sum of _inFlight.
     private long _steps; // Odd while a write runs.
+    private Action? _nextWrite;
     private bool _stopping;
 
     /// <summary>The memory of all tails. They have their own pool, so that they take no kept blocks from requests.</summary>
     public BufferPool Pool { get; } = new(keepBytes: context.Options.TailBytes / 2);
+
+    public Writeback Writeback { get; } = new();
 
     /// <summary>A number that is different for each write; null between writes. While it stays the same, the disk hangs.</summary>
     public long? RunningWrite => Volatile.Read(ref _steps) is var steps && long.IsOddInteger(steps) ? steps : null;
@@ -54,18 +43,20 @@ internal sealed class TailWriter(StorageContext context, DiskSpace space)
 
     public void OnGrown(SegmentTail tail, int bytes)
     {
+        Writeback.OnGrown(bytes);
         lock (_lock)
         {
             (bool wasEmpty, int wereDue) = (_gathering.Count == 0, _due.Count);
             LinkedListNode<GatheringTail> place = Gather(tail, bytes);
             _sinceDue += bytes;
-            _sinceWriteback += bytes;
-            if (place.Value.Bytes >= StepBytes && _sinceDue >= StepBytes) MakeDue(place);
+
+            // Partitions of one topic grow at the same speed, and would otherwise be due at once.
+            if (place.Value.Bytes >= Writeback.StepBytes && _sinceDue >= Writeback.StepBytes) MakeDue(place);
 
             // The other half of the account is for the bytes that arrive while tails are written. One waking frees a whole step.
             long half = context.Options.TailBytes / 2;
             if (_gatheredBytes > half)
-                while (_gatheredBytes > Math.Max(0, half - StepBytes)) MakeDue(_gathering.First!);
+                while (_gatheredBytes > Math.Max(0, half - Writeback.StepBytes)) MakeDue(_gathering.First!);
             if (wasEmpty || _due.Count > wereDue) Monitor.Pulse(_lock);
         }
     }
@@ -107,7 +98,7 @@ internal sealed class TailWriter(StorageContext context, DiskSpace space)
             try
             {
                 tail.Flush();
-                StartWriteback(tail.Segment);
+                Writeback.Start(tail.Segment, Pool.LentBytes, _nextWrite ??= () => Interlocked.Add(ref _steps, 2));
             }
             catch (StorageException shortage) when (shortage.IsShortage)
             {
@@ -126,22 +117,6 @@ internal sealed class TailWriter(StorageContext context, DiskSpace space)
         }
 
         return any;
-    }
-
-    /// <summary>
-    /// Waits for the oldest write if more than <see cref="AheadBytes"/> are on their way to the disk. Bulk writers call this after each
-    /// append.
-    /// </summary>
-    public void AwaitDisk()
-    {
-        StartedWrite oldest;
-        lock (_lock)
-        {
-            if (_bytesInFlight <= AheadBytes) return;
-            oldest = TakeInFlight();
-        }
-
-        oldest.Segment.AwaitWriteback(oldest.From, oldest.Bytes);
     }
 
     private LinkedListNode<GatheringTail> Gather(SegmentTail tail, int bytes)
@@ -173,29 +148,5 @@ internal sealed class TailWriter(StorageContext context, DiskSpace space)
         }
     }
 
-    /// <summary>Needs half a step, so the number of the disk's operations follows the bytes, not the partitions.</summary>
-    private void StartWriteback(Segment segment)
-    {
-        if (Volatile.Read(ref _sinceWriteback) < StepBytes / 2) return;
-        (long from, long bytes) = segment.StartWriteback(minBytes: StepBytes / 2);
-        if (bytes == 0) return;
-        lock (_lock)
-        {
-            _sinceWriteback = Math.Min(_sinceWriteback - (StepBytes / 2), Pool.LentBytes); // Tails that still wait count.
-            _inFlight.Enqueue(new StartedWrite(segment, from, bytes));
-            _bytesInFlight += bytes;
-            while (_bytesInFlight > 2 * AheadBytes) TakeInFlight(); // Too old to wait for: the disk has these bytes by now.
-        }
-    }
-
-    private StartedWrite TakeInFlight()
-    {
-        StartedWrite oldest = _inFlight.Dequeue();
-        _bytesInFlight -= oldest.Bytes;
-        return oldest;
-    }
-
     private record struct GatheringTail(SegmentTail Tail, long Since, long Bytes);
-
-    private readonly record struct StartedWrite(Segment Segment, long From, long Bytes);
 }

@@ -304,7 +304,7 @@ internal sealed class WalWriter
     {
         WalFile file = _current!;
         long bytes = file.End - _writtenBackTo;
-        if (bytes < TailWriter.StepBytes) return;
+        if (bytes < Writeback.StepBytes) return;
         _stalls?.Begin();
         file.File.StartWriteback(_writtenBackTo, bytes);
         _stalls?.End();
