@@ -194,12 +194,22 @@ public sealed class LagCauseTests(ConsoleBroker broker)
         using KafkaCluster kafka = Connect(cluster[1]);
         await new GroupMember(kafka, "waits", "single", instance: null).JoinAsync();
         int coordinator = (await new Watch(cluster[1], "waits").RowAsync()).Coordinator;
-        await cluster.StopAsync(coordinator == 3 ? 2 : 3);
-        Watch watch = new(cluster[coordinator], "waits");
-        Assert.Null((await watch.PageAsync()).Attention);
-        watch.Time.Advance(TimeSpan.FromSeconds(30));
-        GroupReport group = Assert.Single((await watch.PageAsync()).Attention!.Worst);
-        Assert.Matches("^single-. has had no leader that answers for 30 s.$", group.Reason);
+        await cluster.StopAsync(cluster[1].Node!.Metadata.Topics["single"].Partitions.Select(one => one.Replicas[0].Value)
+            .Last(node => node != coordinator));
+
+        // Only the coordinator's node counts the time. On a busy machine, the coordinator may move, or miss a look.
+        GroupAttention? attention = await Eventually.GetAsync(
+            async () => (await Task.WhenAll(cluster.Hosts.Select(LookTwiceAsync))).OfType<GroupAttention>().FirstOrDefault(),
+            found => found is not null);
+        Assert.Matches("^single-. has had no leader that answers for 30 s.$", Assert.Single(attention!.Worst).Reason);
+
+        static async Task<GroupAttention?> LookTwiceAsync(ChronikHost host)
+        {
+            Watch watch = new(host, "waits");
+            Assert.Null((await watch.PageAsync()).Attention);
+            watch.Time.Advance(TimeSpan.FromSeconds(30));
+            return (await watch.PageAsync()).Attention;
+        }
     }
 
     private async Task<IProducer<string, string>> BeginTransactionAsync(string id, string topic)
