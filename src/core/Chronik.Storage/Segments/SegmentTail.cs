@@ -30,6 +30,9 @@ internal sealed class SegmentTail(Segment segment, TailWriter writer)
 
     public Segment Segment => segment;
 
+    /// <summary>For the list of the <see cref="TailWriter"/>. A new node for each write would outlive a collection.</summary>
+    public LinkedListNode<TailWriter.GatheringTail> Place { get; } = new(default);
+
     /// <summary>True if the last flush has met a full disk.</summary>
     public bool LacksSpace { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 

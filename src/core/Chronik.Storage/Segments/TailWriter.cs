@@ -17,7 +17,6 @@ internal sealed class TailWriter(StorageContext context, DiskSpace space)
 
     private readonly object _lock = new();
     private readonly LinkedList<GatheringTail> _gathering = new(); // The tails that are not due yet, oldest first.
-    private readonly Dictionary<SegmentTail, LinkedListNode<GatheringTail>> _places = [];
     private readonly Queue<SegmentTail> _due = new();
     private long _gatheredBytes; // Sum of _gathering.
     private long _sinceDue; // New bytes of all tails since one became due.
@@ -121,8 +120,13 @@ internal sealed class TailWriter(StorageContext context, DiskSpace space)
 
     private LinkedListNode<GatheringTail> Gather(SegmentTail tail, int bytes)
     {
-        if (!_places.TryGetValue(tail, out LinkedListNode<GatheringTail>? place))
-            _places[tail] = place = _gathering.AddLast(new GatheringTail(tail, context.Time.GetTimestamp(), Bytes: 0));
+        LinkedListNode<GatheringTail> place = tail.Place;
+        if (place.List is null)
+        {
+            place.Value = new GatheringTail(tail, context.Time.GetTimestamp(), Bytes: 0);
+            _gathering.AddLast(place);
+        }
+
         place.ValueRef.Bytes += bytes;
         _gatheredBytes += bytes;
         return place;
@@ -133,7 +137,6 @@ internal sealed class TailWriter(StorageContext context, DiskSpace space)
         _sinceDue = 0;
         _gatheredBytes -= place.Value.Bytes;
         _gathering.Remove(place);
-        _places.Remove(place.Value.Tail);
         _due.Enqueue(place.Value.Tail);
     }
 
@@ -148,5 +151,5 @@ internal sealed class TailWriter(StorageContext context, DiskSpace space)
         }
     }
 
-    private record struct GatheringTail(SegmentTail Tail, long Since, long Bytes);
+    internal record struct GatheringTail(SegmentTail Tail, long Since, long Bytes);
 }

@@ -12,7 +12,7 @@ internal sealed class Writeback
     /// <summary>The usual step. A disk writes it in about 1 ms.</summary>
     public const int StepBytes = 512 << 10;
 
-    /// <summary>A call waits while the disk's queue is full. With no more than this, a slow disk does not look like one that hangs.</summary>
+    /// <summary>A call waits while the disk's queue is full. After a longer step, a slow disk could seem to hang.</summary>
     public const int LargestStepBytes = 4 << 20;
 
     /// <summary>How many bytes a bulk writer may be ahead of the disk. WAL syncs wait behind these bytes.</summary>
