@@ -12,6 +12,8 @@ CHART = DOCS / "images/benchmarks.svg"
 GROUPS = {
     "Defaults: Chronik syncs each write, and Kafka does not. More is better": [
         ("Write batches of 16 KiB", "Writing", "16 KiB batches, 6 partitions"),
+        ("Write batches of 128 KiB", "Writing", "128 KiB batches"),
+        ("Write keyed records, 100 partitions", "Writing", "one record per batch, 100 partitions, 4 connections"),
         ("Write from 8 connections", "Writing", "48 partitions, 8 connections"),
         ("Write single records, 100 connections", "Writing", "one record of 100 B per request, 100 connections"),
         ("Write one record at a time", "One write at a time", "records of 1 KiB, each awaited"),
@@ -24,11 +26,11 @@ GROUPS = {
         ("Start", "Start and rest", "process start, until Metadata is answered"),
         ("Memory after the start", "Start and rest", "memory 5 s later"),
     ],
-    "Neither syncs, on a faster machine. More is better": [
+    "Neither syncs. More is better": [
         ("Write batches of 16 KiB", "Equal promises", "batches of 16 KiB, without fsync"),
         ("Write single records, 2 in flight", "Equal promises", "single records with two requests in flight, without fsync"),
     ],
-    "Both sync, on that machine. More is better": [
+    "Both sync. More is better": [
         ("Write batches of 16 KiB", "Equal promises", "batches of 16 KiB, with fsync"),
         ("Write single records, 2 in flight", "Equal promises", "single records with two requests in flight, with fsync"),
     ],

@@ -32,7 +32,8 @@ def compare(
         for place, name in enumerate([*builds(options), *([kafka] if home else [])]):
             (broker,) = stack.enter_context(new_cluster(options, home, work, name, 1, place)).nodes
             broker.start()
-            warm_up(options, broker, *(() if name == kafka else ours))
+            for shape in (), SINGLE:
+                warm_up(options, broker, *shape, *(() if name == kafka else ours))
             run(broker, "--topic", "single", *SINGLE)
             brokers.append(broker)
         for turn in range(options.rounds):

@@ -8,6 +8,8 @@ from rig.common import Table, checked_load, progress
 from rig.contestants import names, new_cluster
 from rig.warm_up import warm_up
 
+from rows.promises import SINGLE
+
 ROWS = ["waiting"]
 LABEL = "one request at a time"
 SHAPE = ("--partitions", 1, "--batch", 1, "--inflight", 1)
@@ -43,3 +45,5 @@ def measure(options: Namespace, home: str | None, work: str, table: Table) -> No
                 table.add(f"{LABEL}: ack p99", "ms", broker.name, report["p99_ms"])
                 table.add(f"{LABEL}: broker CPU", "µs/request", broker.name, report["broker_cpu_s"] * 1e6 / report["records"])
                 table.add(f"{LABEL}: thread switches", "per request", broker.name, switched / report["records"])
+                two = checked_load(broker, "produce", "--topic", "waiting", *SINGLE, "--seconds", options.seconds)
+                table.add("two requests in flight", "requests/s", broker.name, two["records_s"], cache=(">=", 0.75))
