@@ -78,7 +78,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
             ResponsePart part = parts[_part];
 
             // Each Send method returns true if its send is still running. The completion of that send requests the next Pump.
-            bool pending = IsSmall(part) ? SendSmallParts() : part.File is null ? SendPiece(part) : SendFile(part, ref budget);
+            bool pending = IsSmall(part) ? SendSmallParts() : part.File is null ? SendPiece(part, ref budget) : SendFile(part, ref budget);
             if (pending) return;
             FinishAsyncSend(sent);
         }
@@ -149,7 +149,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
     private bool SendFile(ResponsePart part, ref int budget)
     {
         // One write serves all consumers at the end, whereas each would need its own copy of the tail.
-        if (!part.File!.TryMoveToFile()) return SendPiece(part);
+        if (!part.File!.TryMoveToFile()) return SendPiece(part, ref budget);
         while (_partSent < part.Length && budget > 0)
         {
             int wanted = Math.Min(part.Length - _partSent, SendFileBytes);
@@ -162,7 +162,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
             }
             else if (errno != Eintr)
             {
-                return SendPiece(part);
+                return SendPiece(part, ref budget);
             }
         }
 
@@ -202,11 +202,12 @@ internal sealed partial class SocketResponseSender : ResponseSender
     }
 
     // Sends the next piece asynchronously, which waits until the socket has room.
-    private bool SendPiece(ResponsePart part)
+    private bool SendPiece(ResponsePart part, ref int budget)
     {
         int count = Math.Min(part.Length - _partSent, part.File is null ? MemoryBytesPerSend : BufferBytes);
         ArraySegment<byte> piece = part.File is null ? Segment(part.Bytes.Slice(_partSent, count)) : ReadPiece(part.File, count);
         _partSent += count;
+        budget -= count;
         bool isLastPiece = _partSent == part.Length;
         if (isLastPiece) _partSent = 0;
         _extent = new SendExtent(Responses: 0, Part: isLastPiece ? _part + 1 : _part);
