@@ -14,7 +14,7 @@ GROUPS = {
         ("Write batches of 16 KiB", "Writing", "16 KiB batches, 6 partitions"),
         ("Write batches of 128 KiB", "Writing", "128 KiB batches"),
         ("Write keyed records, 100 partitions", "Writing", "one record per batch, 100 partitions, 4 connections"),
-        ("Write from 8 connections", "Writing", "48 partitions, 8 connections"),
+        ("Write from 8 connections", "Writing", "16 KiB batches, 48 partitions, 8 connections"),
         ("Write single records, 100 connections", "Writing", "one record of 100 B per request, 100 connections"),
         ("Write one record at a time", "One write at a time", "records of 1 KiB, each awaited"),
         ("await ProduceAsync, 50 tasks", "Applications", "awaits `ProduceAsync` in 50 tasks"),
