@@ -130,14 +130,18 @@ internal sealed class ReplicaCluster : IAsyncDisposable
         return leader!;
     }
 
-    /// <summary>Transfers the leadership, and retries until that succeeds.</summary>
-    public Task LeadAsync(NodeId next) => Eventually.TrueAsync(async () =>
+    /// <summary>Transfers the leadership, and retries until that succeeds. Also waits until the former leader's view shows it.</summary>
+    public Task LeadAsync(NodeId next)
     {
-        if (At(next).View.IsLeader) return true;
-        IActorRef leader = (await LeaderAsync()).Replica;
-        await leader.Ask<TransferAnswer>(new TransferLeadership(next), Eventually.Timeout);
-        return false;
-    });
+        Partition? former = null;
+        return Eventually.TrueAsync(async () =>
+        {
+            if (At(next).View.IsLeader) return former == At(next) || former?.View.IsLeader != true;
+            former = await LeaderAsync();
+            await former.Replica.Ask<TransferAnswer>(new TransferLeadership(next), Eventually.Timeout);
+            return false;
+        });
+    }
 
     public NodeId NodeOf(Partition partition) => _nodes.Single(node => node.Value.Find(Group) == partition).Key;
 
