@@ -55,7 +55,7 @@ public sealed class PlantTests
         { "DeleteEarly", 23, 100 },
         { "DeleteBeforeJoin", 7, 200 },
         { "ForgetRetention", 1, 100 },
-        { "ClaimInDryRun", 1, 100 },
+        { "ClaimInDryRun", 4, 100 },
         { "RestoreWithoutGap", 1, 100 },
         { "RestoreAsNew", 4, 100 },
         { "TrustStore", 7, 100 },
@@ -108,7 +108,7 @@ public sealed class PlantTests
         { "PublishUnchecked", 3, 100 },
         { "CutReferenced", 3, 100 },
         { "CopyReferenced", 4, 100 },
-        { "RemoveEmptySegment", 49, 1_000 },
+        { "RemoveEmptySegment", 335, 1_000 },
         { "AppendAnywhere", 1, 100 },
         { "MissTombstones", 2, 100 },
         { "SkipReadIndex", 1, 100 },
@@ -135,7 +135,7 @@ public sealed class PlantTests
         { "FinishDeadApart", 4, 200 },
         { "SkipPause", 1, 200 },
         { "ClaimInSync", 1, 100 },
-        { "KeepLeading", 1, 100 },
+        { "KeepLeading", 3, 100 },
     };
 
     [Theory]
