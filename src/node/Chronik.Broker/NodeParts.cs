@@ -111,6 +111,7 @@ internal sealed class NodeParts : IDisposable
         Restore = new ClusterRestore(options.ObjectStore, Published, Router.SubmitAsync)
         {
             Predecessor = identity.Predecessor,
+            Logs = new SurvivorLogs(Node, Partitions),
             Workers = Node.Workers,
             FreeBytes = () => Node.Storage.UsableBytes,
         };

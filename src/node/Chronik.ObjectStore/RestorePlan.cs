@@ -100,28 +100,19 @@ internal sealed record RestorePlan
         IEnumerable<RemoteRange> ranges = stored.Where(range => !planned.HasCutOff(range));
         // If no object outside a rewrite ends where the plan ends, a range that crosses that end is shortened to it.
         bool lacksEnd = planned.Cut is null && !ranges.Any(range => range.IsUploadEndingAt(end));
-        KafkaOffset continuedAt = IsTakeOver ? FindContinuation(ranges, formerEpoch) : KafkaOffset.Zero;
         return Kept();
 
         IEnumerable<RemoteRange> Kept()
         {
             foreach (RemoteRange range in ranges)
             {
-                if (range.Epoch.Value > formerEpoch || planned.MayReference(range) || range.Next <= continuedAt) yield return range;
+                if (range.Epoch.Value > formerEpoch || IsWithinPlan(range)) yield return range;
                 else if (range.First < end && lacksEnd && !range.IsRewritten) yield return range with { Next = end };
             }
         }
-    }
 
-    /// <summary>
-    /// Where the survivor's first upload follows an object of the old cluster; 0 if it follows none. The survivor's log then names that
-    /// object, although the plan may lack it: a listing can be out of date.
-    /// </summary>
-    private static KafkaOffset FindContinuation(IEnumerable<RemoteRange> ranges, int formerEpoch)
-    {
-        IEnumerable<RemoteRange> uploads = ranges.Where(range => !range.IsRewritten);
-        KafkaOffset first = new(uploads.Where(range => range.Epoch.Value > formerEpoch).Min(range => (long?)range.First.Value) ?? 0);
-        return uploads.Any(range => range.Epoch.Value <= formerEpoch && range.Next == first) ? first : KafkaOffset.Zero;
+        // A take-over cuts nothing. If its plan has a stable end, that is an earlier restore's, and the log may name objects after it.
+        bool IsWithinPlan(RemoteRange range) => IsTakeOver ? range.Next <= end : planned.MayReference(range);
     }
 
     /// <summary>Returns the plan with a change applied to each partition.</summary>

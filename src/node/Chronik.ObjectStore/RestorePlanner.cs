@@ -44,14 +44,31 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     }
 
     /// <summary>The plan for a surviving node that has taken the cluster over; null if the store has nothing.</summary>
-    public RestorePlan? PlanTakeOver()
+    /// <param name="rangesInLog">The ranges that the survivor's log of a partition names.</param>
+    public RestorePlan? PlanTakeOver(Func<PartitionId, IEnumerable<RemoteRange>> rangesInLog)
     {
         if (Plan(point: null) is not { } plan) return null;
 
         // Each partition needs an epoch that is above all epochs of the old cluster, and below those of the survivor. The survivor adds the
         // whole jump to its own epochs, which may lag behind those in the store. Half the jump leaves room on both sides.
         plan = plan.MapPartitions((_, partition) => partition with { Epoch = partition.Epoch + (RecoveryGaps.Epochs / 2) });
-        return plan with { IsTakeOver = true };
+        IEnumerable<RestoredTopic> topics = plan.Topics.Select(topic => topic with
+        {
+            Partitions = [.. topic.Partitions.Select((partition, number) =>
+                ExtendToLog(partition, rangesInLog(new PartitionId(new TopicId(topic.Topic.Id), number))))],
+        });
+        return plan with { IsTakeOver = true, Topics = [.. topics] };
+    }
+
+    /// <summary>
+    /// Later restores leave out the old cluster's objects after the plan's end, and the survivor does not upload again what its log names.
+    /// So the plan must reach as far as that log, even if the listing was out of date, or the list of the last rewrite was never written.
+    /// </summary>
+    private static RestoredPartition ExtendToLog(RestoredPartition planned, IEnumerable<RemoteRange> inLog)
+    {
+        // The survivor's own ranges, which it may have written to another store, say nothing about the old cluster's end.
+        RestoredPartition logged = planned.WithRanges(inLog.Where(range => range.Epoch.Value <= planned.Epoch));
+        return logged.Chosen() is [.., var last] && last.Next > planned.End ? logged with { Cut = null, StableEnd = null } : planned;
     }
 
     /// <summary>The records that a restore without a point brings back. Each epoch is the highest that the store shows.</summary>

@@ -70,7 +70,47 @@ public sealed class FormerClusterTests
 
         await using NodeFixture restarted = await trial.CrashAsync(objectStore: Quick(_store));
 
-        Assert.False(new StoreSuccession(restarted.Node.Backup.Backups.Node, _store, Quick(_store)).IsPossible);
+        PartitionBackups backups = restarted.Node.Backup.Backups;
+        Assert.False(new StoreSuccession(backups.Node, backups.Partitions, _store, Quick(_store)).IsPossible);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_plan_of_a_take_over_has_the_last_object_that_the_store_does_not_list(bool isByOperator)
+    {
+        (MemoryDisk disk, Partition lost) = await RunFirstClusterAsync();
+        TakeLastObject(lost);
+        TakeOverOn(disk);
+        await using NodeFixture heir = await NodeFixture.StartAsync(disk, objectStore: isByOperator ? WatchesForEver : Quick(_store));
+        await ServedAsync(heir);
+
+        if (isByOperator)
+        {
+            await Eventually.TrueAsync(() => heir.Node.Restore.Logs!.AreLoaded);
+            await heir.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true));
+        }
+
+        await Eventually.TrueAsync(() => StoreKeys.LatestOwner(_store, default) == 2);
+        Assert.Equal(lost.View.Remote.Ranges, StoredOwner.Read(_store, 2, default)!.Restores!.Find(lost.Id).Chosen());
+    }
+
+    [Fact]
+    public async Task A_take_over_waits_for_a_replica_that_has_not_started_unless_it_has_failed()
+    {
+        (MemoryDisk disk, _) = await RunFirstClusterAsync();
+        TakeOverOn(disk);
+        await using NodeFixture heir = await NodeFixture.StartAsync(disk, objectStore: WatchesForEver);
+        Partition partition = await ServedAsync(heir);
+        await Eventually.TrueAsync(() => heir.Node.Restore.Logs!.AreLoaded);
+        LocalPartitions started = new();
+        foreach (Partition other in heir.Node.Backup.Backups.Partitions.All.Where(one => one != partition)) started.Add(other);
+        ObjectStoreOptions hasWatched = Quick(_store) with { HeartbeatInterval = TimeSpan.Zero };
+        StoreSuccession succession = new(heir.Node.Backup.Backups.Node, started, _store, hasWatched);
+
+        Assert.False(succession.TryTake(default));
+        started.AddFailed(partition.Id);
+        Assert.True(succession.TryTake(default));
     }
 
     [Fact]

@@ -62,12 +62,16 @@ internal sealed class OperatorRestore(Simulation lost, string clusterId)
             return;
         }
 
-        ClusterRestore restore = new(new ObjectStoreOptions(store) { Transfers = 1 }, heir.Services!.Context.Metadata, submit: null!)
+        SurvivorLogs logs = new(heir.Services!.Context, heir.Services.Partitions);
+        ClusterRestore restore = new(new ObjectStoreOptions(store) { Transfers = 1 }, heir.Services.Context.Metadata, submit: null!)
         {
             Predecessor = identity.Predecessor,
+            Logs = logs,
         };
         if (!sim.RunUntil(() => heir.Services.Context.Metadata.Image.ClusterId == identity.ClusterId, sim.Parameters.ProgressWithin))
             throw new SimulationFailure("the node that has taken over does not learn its new cluster");
+        if (!sim.RunUntil(() => logs.AreLoaded, sim.Parameters.ProgressWithin))
+            throw new SimulationFailure("the node that has taken over does not start its partitions");
         restore.Restore(new RestoreRequest(IsForced: true)).GetAwaiter().GetResult();
     }
 

@@ -34,7 +34,7 @@ public sealed class RestorePlanTests
         Create(StoreKeys.Cluster(owner: 1, new KafkaOffset(5)), StoredJson.ToBytes(cluster));
 
         Assert.Equal(6_000, RestorePlan.Make(_store, owner: 1, default).FormerEpochOf(_partition));
-        Assert.Equal(5_500, new RestorePlanner(_store, owner: 1, requests: 1, default).PlanTakeOver()!.FormerEpochOf(_partition));
+        Assert.Equal(5_500, new RestorePlanner(_store, owner: 1, requests: 1, default).PlanTakeOver(_ => [])!.FormerEpochOf(_partition));
     }
 
     [Fact]

@@ -98,15 +98,81 @@ public sealed class RestoredGapsTests
     }
 
     [Theory]
-    [InlineData(40, true)]
-    [InlineData(45, false)]
-    public void An_object_that_a_take_over_has_not_seen_counts_only_if_the_survivor_continues_after_it(long firstUpload, bool counts)
+    [InlineData(false, 0)]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void An_object_that_the_survivor_names_is_restored_although_the_take_over_has_not_seen_it(bool hasUploaded, int laterTakeOvers)
     {
-        RemoteRange unseen = Range(30, 40);
+        TakeOverWithoutSeeing(Range(30, 40));
+        if (hasUploaded) Upload(Range(40, End));
+        for (int i = 0; i < laterTakeOvers; i++) TakeOver();
+        Assert.Equal(_uploads, PlanLatest());
+    }
+
+    [Fact]
+    public void An_object_that_the_take_over_has_not_seen_outlasts_an_erasure_in_the_first_upload_of_the_survivor()
+    {
+        TakeOverWithoutSeeing(Range(30, 40));
+        Upload(Range(40, End) with { Number = 1 }); // The ordinary object is deleted by now.
+        RangeList.Write(_store, Id, _epoch, count: 1, _uploads, default);
+        Assert.Equal(_uploads, PlanLatest());
+    }
+
+    [Theory]
+    [InlineData(40)]
+    [InlineData(45)]
+    public void An_object_that_neither_the_take_over_nor_the_survivor_knows_does_not_replace_a_lost_one(long lostTo)
+    {
+        RemoteRange diverging = Range(30, 40);
         TakeOver();
-        Create(unseen);
-        Upload(Range(firstUpload, End));
-        Assert.Equal(counts, NewPlanner().PlanRestore(RestoreTarget.Latest).Find(Id).Chosen().Contains(unseen));
+        Create(diverging);
+        Upload(Range(lostTo, End));
+        Assert.Equal(_uploads, PlanLatest());
+    }
+
+    [Fact]
+    public void A_rewrite_that_the_survivor_names_is_restored_although_the_old_cluster_has_not_written_its_list()
+    {
+        RemoteRange[] rewritten = [Range(0, 30) with { Number = 1 }, Range(0, 40) with { Number = 2 }];
+        Array.ForEach(rewritten, Create);
+        RangeList.Write(_store, Id, _epoch, count: 1, [rewritten[0]], default);
+        ReplaceOwner(NewPlanner().PlanTakeOver(_ => [rewritten[1]])!);
+        RangeList.Write(_store, Id, _epoch, count: 1, [rewritten[1]], default);
+        Assert.Equal([rewritten[1]], PlanLatest());
+    }
+
+    [Theory]
+    [InlineData(40, true)]
+    [InlineData(40, false)]
+    [InlineData(60, false)]
+    public void A_take_over_keeps_what_a_restored_cluster_has_uploaded_again_after_its_cut(long uploadedTo, bool isSeen)
+    {
+        Create(Range(30, 50) with { TransactionsTo = new KafkaOffset(50) });
+        PartitionPoint ends = new(Start: 0, StableEnd: 35, End: 45);
+        new RestorePoint { Topics = new() { [_topic.Id] = [ends] }, Uncopied = [], Deleted = [] }.Write(_store, _owner, default);
+        Restore();
+        RemoteRange again = Range(30, uploadedTo);
+        if (isSeen) Create(again);
+        TakeOverWithoutSeeing(again);
+        Assert.Equal(Math.Max(ends.End, uploadedTo), NewPlanner().PlanRestore(RestoreTarget.Latest).Find(Id).End.Value);
+
+        Upload(Range(uploadedTo, End));
+
+        Assert.Equal(_uploads, PlanLatest());
+    }
+
+    [Fact]
+    public void Ranges_that_the_survivor_has_written_to_another_store_do_not_extend_the_plan()
+    {
+        RemoteRange own = Range(30, End) with { Epoch = new LeaderEpoch(_epoch.Value + RecoveryGaps.Epochs) };
+        Assert.Equal(_uploads, NewPlanner().PlanTakeOver(_ => [.. _uploads, own])!.Find(Id).Chosen());
+    }
+
+    [Fact]
+    public void Records_that_the_survivor_lacks_stay_in_the_plan()
+    {
+        ReplaceOwner(NewPlanner().PlanTakeOver(_ => _uploads[..1])!);
+        Assert.Equal(_uploads, PlanLatest());
     }
 
     [Fact]
@@ -208,6 +274,8 @@ public sealed class RestoredGapsTests
         Assert.Equal(PointEnd, plan.MissedEnd);
     }
 
+    private IReadOnlyList<RemoteRange> PlanLatest() => NewPlanner().PlanRestore(RestoreTarget.Latest).Find(Id).Chosen();
+
     private string PlanOutline() => NewPlanner().PlanRestore(RestoreTarget.Latest).Find(Id).ToOutline();
 
     private IReadOnlyList<RemoteRange> Complete(string outline) =>
@@ -217,7 +285,15 @@ public sealed class RestoredGapsTests
 
     private void Restore() => ReplaceOwner(NewPlanner().PlanRestore());
 
-    private void TakeOver() => ReplaceOwner(NewPlanner().PlanTakeOver()!);
+    private void TakeOver() => ReplaceOwner(NewPlanner().PlanTakeOver(_ => _uploads)!);
+
+    /// <summary>The survivor's log names an object that the store lists only after the plan is made.</summary>
+    private void TakeOverWithoutSeeing(RemoteRange last)
+    {
+        _uploads.Add(last);
+        TakeOver();
+        Create(last);
+    }
 
     private void ReplaceOwner(RestorePlan plan)
     {

@@ -22,7 +22,7 @@ internal sealed class OwnershipWatch
     {
         _context = context;
         _time = context.Node.Time;
-        _succession = new StoreSuccession(context.Node, context.Store, context.Options);
+        _succession = new StoreSuccession(context.Node, context.Partitions, context.Store, context.Options);
         Lane = new JobLane(Next);
     }
 

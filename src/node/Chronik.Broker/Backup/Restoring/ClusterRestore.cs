@@ -67,6 +67,9 @@ internal sealed class ClusterRestore
     /// <summary>The cluster that this node has taken over; null if there is none.</summary>
     internal string? Predecessor { get; init; }
 
+    /// <summary>Must be set if there is a <see cref="Predecessor"/>.</summary>
+    internal SurvivorLogs? Logs { get; init; }
+
     /// <summary>Stopping these threads cancels a restore and waits for its end, so that a stopped node never takes the store.</summary>
     internal WorkerThreads? Workers { get; init; }
 
@@ -210,7 +213,8 @@ internal sealed class ClusterRestore
     private async Task<RestoreResult> FollowTakeOverAsync(RestoreRequest request, LastOwner last)
     {
         await RequireOwnerStoppedAsync(request, last).ConfigureAwait(false);
-        if (!request.IsDry) last.ReplaceAfterTakeOver(_metadata.Image.ClusterId, _options!.Transfers, Stopping);
+        if (!Logs!.AreLoaded) throw new ObjectStoreException("this node is still starting its partitions; nothing was done. Try again.");
+        if (!request.IsDry) last.ReplaceAfterTakeOver(_metadata.Image.ClusterId, Logs, _options!.Transfers, Stopping);
         return TakeOverResult(last.Owner.ClusterId, request.IsDry ? "would get" : "has");
     }
 

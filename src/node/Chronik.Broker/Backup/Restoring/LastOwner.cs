@@ -34,6 +34,6 @@ internal sealed record LastOwner(IObjectStore Store, int Number, StoredOwner Own
         throw new ObjectStoreException($"another cluster has just taken {Store.Name}; nothing was done");
     }
 
-    public void ReplaceAfterTakeOver(string clusterId, int requests, CancellationToken cancellation) =>
-        Replace(clusterId, new RestorePlanner(Store, Number, requests, cancellation).PlanTakeOver(), cancellation);
+    public void ReplaceAfterTakeOver(string clusterId, SurvivorLogs logs, int requests, CancellationToken cancellation) =>
+        Replace(clusterId, new RestorePlanner(Store, Number, requests, cancellation).PlanTakeOver(logs.RangesOf), cancellation);
 }

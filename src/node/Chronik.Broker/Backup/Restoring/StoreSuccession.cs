@@ -8,8 +8,9 @@ namespace Chronik.Broker.Backup;
 /// A new heartbeat shows that the old cluster still runs, so the take-over may be only a trial. This class then gives up, and only 'chronik
 /// cluster restore' takes the store. The node's identity keeps that verdict. Without one, a restart begins the watch again.
 /// </remarks>
-internal sealed class StoreSuccession(NodeContext node, IObjectStore store, ObjectStoreOptions options)
+internal sealed class StoreSuccession(NodeContext node, LocalPartitions partitions, IObjectStore store, ObjectStoreOptions options)
 {
+    private readonly SurvivorLogs _logs = new(node, partitions);
     private Watch? _watch;
     private volatile bool _hasGivenUp = !node.Storage.Identity.MayTakeStore;
 
@@ -35,7 +36,8 @@ internal sealed class StoreSuccession(NodeContext node, IObjectStore store, Obje
         _watch = watch;
         if (_hasGivenUp) return false;
         if (node.Time.GetElapsedTime(watch.Since) < StoreHeartbeat.WatchedIntervals * options.HeartbeatInterval) return false;
-        last.ReplaceAfterTakeOver(node.Storage.Identity.ClusterId, options.Transfers, cancellation);
+        if (!_logs.AreLoaded) return false;
+        last.ReplaceAfterTakeOver(node.Storage.Identity.ClusterId, _logs, options.Transfers, cancellation);
         return true;
     }
 
