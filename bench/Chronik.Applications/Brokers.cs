@@ -3,7 +3,8 @@ using System.Diagnostics;
 namespace Chronik.Applications;
 
 /// <summary>One broker or a cluster, on this machine.</summary>
-internal sealed record Brokers(string Address, int[] Pids)
+/// <param name="CaFile">Null for a port without TLS.</param>
+internal sealed record Brokers(string Address, int[] Pids, string? CaFile = null)
 {
     public double CpuSeconds() => Pids.Sum(pid =>
     {

@@ -6,8 +6,8 @@ namespace Chronik.Applications;
 internal sealed class FullBatches(Topic topic, CompressionType codec) : ILoad
 {
     // While one task waits for its last record, the other one keeps the producer's queue filled. So the batches are full.
-    private const int Tasks = 2;
-    private const int RecordsPerStep = 2_000;
+    public const int Tasks = 2;
+    public const int RecordsPerStep = 2_000;
 
     private readonly IProducer<Null, byte[]> _producer = topic.Producer(new() { BatchSize = 16 << 10, CompressionType = codec });
 

@@ -5,13 +5,16 @@ using Chronik.Client;
 using Confluent.Kafka;
 
 const string Help = """
-    usage: applications HOST:PORT PID...
+    usage: applications [--ca FILE] HOST:PORT PID...
     Give the process of each broker. Topics get one partition, with a replica on each broker.
     Each line of the input is "LOAD SECONDS", and is answered with a line of JSON. The loads:
       await-N        N tasks that each await ProduceAsync, with linger.ms=0
       linger-N       the same with the default of linger.ms
       send-N         N tasks that each await SendAsync of Chronik.Client
       codec-NAME     full batches with none, gzip, snappy, lz4 or zstd
+      burst-NAME     the same with Chronik.Client
+      backlog        a new consumer reads the six partitions of the existing topic backlog
+      broadcast      the same with Chronik.Client
       commits        a consumer that commits after each record
       transactions   one transaction after the other
       KIND-KEYS-MS   jobs of MS milliseconds with KEYS keys, for a queue (unordered, ordered, failing) or a consumer group (group)
@@ -37,6 +40,8 @@ if (args is ["asking", string brokerList, string queueTopic, string queueGroup])
     return 1;
 }
 
+string? caFile = null;
+if (args is ["--ca", string file, .. string[] rest]) (caFile, args) = (file, rest);
 if (args.Length < 2)
 {
     Console.Error.WriteLine(Help);
@@ -47,12 +52,12 @@ if (args.Length < 2)
 Dictionary<string, ILoad> loads = [];
 try
 {
-    Brokers brokers = new(args[0], [.. args[1..].Select(pid => int.Parse(pid, CultureInfo.InvariantCulture))]);
+    Brokers brokers = new(args[0], [.. args[1..].Select(pid => int.Parse(pid, CultureInfo.InvariantCulture))], caFile);
     while (Console.ReadLine() is { } line)
     {
         if (line.Split(' ') is not [string name, string seconds]) throw new FormatException($"'{line}' is not LOAD SECONDS");
         TimeSpan duration = TimeSpan.FromSeconds(double.Parse(seconds, CultureInfo.InvariantCulture));
-        if (!loads.TryGetValue(name, out ILoad? load)) loads[name] = load = Create(name, await Topic.CreateAsync(brokers, name));
+        if (!loads.TryGetValue(name, out ILoad? load)) loads[name] = load = await CreateAsync(name, brokers);
         Console.WriteLine(JsonSerializer.Serialize(await load.RunAsync(new Turn(brokers, duration))));
     }
 
@@ -68,12 +73,17 @@ finally
     foreach (ILoad load in loads.Values) load.Dispose();
 }
 
+static async Task<ILoad> CreateAsync(string name, Brokers brokers) => name is "backlog" or "broadcast"
+    ? new Backlog(new Topic(brokers, "backlog"), withOurClient: name == "broadcast")
+    : Create(name, await Topic.CreateAsync(brokers, brokers.CaFile is null ? name : $"tls-{name}"));
+
 static ILoad Create(string name, Topic topic) => name.Split('-') switch
 {
     ["await", string count] => new AwaitedWrites(topic, TasksOf(count), new() { LingerMs = 0 }),
     ["linger", string count] => new AwaitedWrites(topic, TasksOf(count), new()),
     ["send", string count] => new AwaitedSends(topic, TasksOf(count)),
     ["codec", string text] when Enum.TryParse(text, ignoreCase: true, out CompressionType codec) => new FullBatches(topic, codec),
+    ["burst", string codec] => new BurstSends(topic, codec),
     ["commits"] => new Commits(topic),
     ["transactions"] => new Transactions(topic),
     [string text, string keys, string ms] when Enum.TryParse(text, ignoreCase: true, out WorkerKind kind) =>

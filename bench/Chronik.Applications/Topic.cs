@@ -5,7 +5,7 @@ using Confluent.Kafka.Admin;
 namespace Chronik.Applications;
 
 /// <summary>The topic of one load. It counts what is written, to compare that with what a reader gets.</summary>
-internal sealed class Topic(string address, string name)
+internal sealed class Topic(Brokers brokers, string name)
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
@@ -23,20 +23,24 @@ internal sealed class Topic(string address, string name)
 
     public static async Task<Topic> CreateAsync(Brokers brokers, string name)
     {
-        using IAdminClient admin = new AdminClientBuilder(Configure(new AdminClientConfig(), brokers.Address)).Build();
+        using IAdminClient admin = new AdminClientBuilder(Configure(new AdminClientConfig(), brokers)).Build();
         TopicSpecification topic = new() { Name = name, NumPartitions = 1, ReplicationFactor = (short)brokers.Pids.Length };
         await admin.CreateTopicsAsync([topic]);
-        return new Topic(brokers.Address, name);
+        return new Topic(brokers, name);
     }
 
     public IProducer<Null, byte[]> Producer(ProducerConfig config)
     {
         config.EnableIdempotence = true;
         config.MessageTimeoutMs = (int)Patience.TotalMilliseconds;
-        return new ProducerBuilder<Null, byte[]>(Configure(config, address)).Build();
+        return new ProducerBuilder<Null, byte[]>(Configure(config, brokers)).Build();
     }
 
-    public ChronikClient Client() => new(address, options => options.Timeout = Patience);
+    public ChronikClient Client(string? codec = null) => new(brokers.Address, options =>
+    {
+        (options.Timeout, options.Compression) = (Patience, codec);
+        (options.Tls, options.CaFile) = (brokers.CaFile is not null, brokers.CaFile);
+    });
 
     public IConsumer<Null, byte[]> Consumer(ConsumerConfig config) => Consumer<Null>(config);
 
@@ -46,7 +50,7 @@ internal sealed class Topic(string address, string name)
         config.EnableAutoCommit = false;
         config.AutoOffsetReset = AutoOffsetReset.Earliest;
         config.IsolationLevel = IsolationLevel.ReadCommitted;
-        return new ConsumerBuilder<TKey, byte[]>(Configure(config, address)).Build();
+        return new ConsumerBuilder<TKey, byte[]>(Configure(config, brokers)).Build();
     }
 
     /// <summary>Returns the bytes of the records. Only the last one is awaited; a reader would miss any other that failed.</summary>
@@ -97,9 +101,10 @@ internal sealed class Topic(string address, string name)
         if (Unread != 0 || _readBytes != _writtenBytes) throw Mismatch();
     }
 
-    private static ClientConfig Configure(ClientConfig config, string address)
+    private static ClientConfig Configure(ClientConfig config, Brokers brokers)
     {
-        config.BootstrapServers = address;
+        config.BootstrapServers = brokers.Address;
+        if (brokers.CaFile is not null) (config.SecurityProtocol, config.SslCaLocation) = (SecurityProtocol.Ssl, brokers.CaFile);
         config.Set("log_level", "3"); // Errors only: a new cluster causes warnings until its coordinators are ready.
         return config;
     }

@@ -4,6 +4,8 @@ switch (args)
 {
     case ["journal" or "keys" or "hosting", ..]:
         return await ClientRun.RunAsync(args);
+    case ["sweep", "fill" or "time", string plan]:
+        return await SweepRun.RunAsync(args[1], plan);
     case ["storage", .. var rest]:
         StorageRun.Run(rest);
         return 0;
@@ -23,6 +25,7 @@ switch (args)
               keys CHRONIK KEYS             reads by key
               hosting CHRONIK RECORDS       Chronik.Hosting beside Confluent.Kafka
               storage [FOLDER [SECONDS]]    the storage alone
+              sweep fill|time PLAN          what `bench/run --rows sweep` starts
               test-brokers [COUNT]          starts of Chronik.Testing
               workers ...                   the client that bench/workers.py starts
               --filter PATTERN              allocations, with any options of BenchmarkDotNet

@@ -43,12 +43,15 @@ class Application:
         return dict(json.loads(answer))
 
 
+def connected(cluster: Cluster) -> contextlib.AbstractContextManager[Application]:
+    return started(cluster.name, [PROGRAM, "{}:{}".format(*cluster.address), *(str(node.process.pid) for node in cluster.nodes)])
+
+
 @contextlib.contextmanager
-def connected(cluster: Cluster) -> Iterator[Application]:
-    command = [PROGRAM, "{}:{}".format(*cluster.address), *(str(node.process.pid) for node in cluster.nodes)]
+def started(name: str, command: list[str]) -> Iterator[Application]:
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
         try:
-            yield Application(cluster.name, process)
+            yield Application(name, process)
         finally:
             process.kill()
 

@@ -33,13 +33,7 @@ internal sealed class Application(string name, string queries, IHost host) : IAs
 
     public static Task StopAsync(IActorRef[] actors) => Task.WhenAll(actors.Select(actor => actor.GracefulStop(Machine.Timeout)));
 
-    /// <summary>Starts an actor, and waits until it has recovered that many events.</summary>
-    public Task<IActorRef> OpenAsync(string id, int events)
-    {
-        TaskCompletionSource<IActorRef> recovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        _system.ActorOf(Props.Create<Writer>(id, events, recovered));
-        return recovered.Task;
-    }
+    public Task<IActorRef> OpenAsync(string id, int events) => Writer.OpenAsync(_system, id, events);
 
     public Task<IActorRef[]> OpenAllAsync(string prefix, int actors, int events = 0) =>
         Task.WhenAll(Enumerable.Range(0, actors).Select(number => OpenAsync($"{prefix}{number}", events)));

@@ -31,6 +31,14 @@ internal sealed class Writer(string id, int expected, TaskCompletionSource<IActo
 
     public override string PersistenceId => id;
 
+    /// <summary>Starts an actor, and waits until it has recovered that many events.</summary>
+    public static Task<IActorRef> OpenAsync(ActorSystem system, string id, int events)
+    {
+        TaskCompletionSource<IActorRef> recovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        system.ActorOf(Props.Create<Writer>(id, events, recovered));
+        return recovered.Task;
+    }
+
     protected override void OnRecover(object message)
     {
         if (message is not RecoveryCompleted) _replayed++;
