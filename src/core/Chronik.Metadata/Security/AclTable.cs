@@ -15,7 +15,7 @@ internal sealed class AclTable
     private ImmutableDictionary<string, PatternMap<ImmutableArray<AclRule>>> _byPrincipal =
         ImmutableDictionary.Create<string, PatternMap<ImmutableArray<AclRule>>>(StringComparer.Ordinal);
 
-    private PatternMap<int> _ruleCounts = PatternMap<int>.Empty; // The number of rules for each pattern, of all principals.
+    private PatternMap<ImmutableHashSet<AclRule>> _byResource = PatternMap<ImmutableHashSet<AclRule>>.Empty;
 
     private AclTable()
     {
@@ -33,7 +33,7 @@ internal sealed class AclTable
         Of(principal).Values.SelectMany(rules => rules).Where(rule => rule.ResourceType == type);
 
     /// <summary>Whether a rule covers a resource, for any principal.</summary>
-    public bool Covers(AclResourceType type, string name) => _ruleCounts.For(type, name).MoveNext();
+    public bool Covers(AclResourceType type, string name) => _byResource.For(type, name).MoveNext();
 
     public bool Contains(AclRule rule) =>
         Of(rule.Principal).Find(PatternKey.Of(rule)) is { IsDefault: false } rules && rules.Contains(rule);
@@ -41,20 +41,7 @@ internal sealed class AclTable
     /// <summary>The rules that a filter selects, sorted.</summary>
     public IReadOnlyList<AclRule> Select(AclFilter filter)
     {
-        IEnumerable<PatternMap<ImmutableArray<AclRule>>> principals = filter.Principal is { } one ? [Of(one)] : _byPrincipal.Values;
-        IEnumerable<AclRule> candidates;
-        if (filter is { ResourceName: { } name, PatternType: AclPatternType.Literal or AclPatternType.Prefixed }
-            && filter.ResourceType != AclResourceType.Any)
-        {
-            PatternKey key = new(filter.ResourceType, filter.PatternType, name.AsMemory());
-            candidates = principals.Select(patterns => patterns.Find(key)).Where(rules => !rules.IsDefault).SelectMany(rules => rules);
-        }
-        else
-        {
-            candidates = principals.SelectMany(patterns => patterns.Values).SelectMany(rules => rules);
-        }
-
-        List<AclRule> selected = [.. candidates.Where(filter.Matches)];
+        List<AclRule> selected = [.. CandidatesOf(filter).Where(filter.Matches)];
         selected.Sort(Compare);
         return selected;
     }
@@ -70,7 +57,7 @@ internal sealed class AclTable
         {
             Count = Count + 1,
             _byPrincipal = _byPrincipal.SetItem(rule.Principal, patterns.Set(key, rules)),
-            _ruleCounts = _ruleCounts.Set(key, _ruleCounts.Find(key) + 1),
+            _byResource = _byResource.Set(key, (_byResource.Find(key) ?? []).Add(rule)),
         };
     }
 
@@ -82,13 +69,30 @@ internal sealed class AclTable
         PatternMap<ImmutableArray<AclRule>> patterns = Of(rule.Principal);
         ImmutableArray<AclRule> rules = patterns.Find(key).Remove(rule);
         patterns = rules.IsEmpty ? patterns.Remove(key) : patterns.Set(key, rules);
-        int count = _ruleCounts.Find(key) - 1;
+        ImmutableHashSet<AclRule> others = _byResource.Find(key)!.Remove(rule);
         return new AclTable
         {
             Count = Count - 1,
             _byPrincipal = patterns.IsEmpty ? _byPrincipal.Remove(rule.Principal) : _byPrincipal.SetItem(rule.Principal, patterns),
-            _ruleCounts = count == 0 ? _ruleCounts.Remove(key) : _ruleCounts.Set(key, count),
+            _byResource = others.IsEmpty ? _byResource.Remove(key) : _byResource.Set(key, others),
         };
+    }
+
+    private IEnumerable<AclRule> CandidatesOf(AclFilter filter)
+    {
+        if (filter is not { ResourceName: { } name, ResourceType: not AclResourceType.Any })
+        {
+            return filter.Principal is { } principal
+                ? Of(principal).Values.SelectMany(rules => rules) : _byResource.Values.SelectMany(rules => rules);
+        }
+
+        // Whatever the filter's pattern type, each rule that it selects covers the resource with that name.
+        List<AclRule> covering = [];
+        if (filter.Principal is { } one)
+            foreach (ImmutableArray<AclRule> rules in Of(one).For(filter.ResourceType, name)) covering.AddRange(rules);
+        else
+            foreach (ImmutableHashSet<AclRule> rules in _byResource.For(filter.ResourceType, name)) covering.AddRange(rules);
+        return covering;
     }
 
     private static int Compare(AclRule one, AclRule other)
