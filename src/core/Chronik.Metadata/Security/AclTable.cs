@@ -86,7 +86,7 @@ internal sealed class AclTable
                 ? Of(principal).Values.SelectMany(rules => rules) : _byResource.Values.SelectMany(rules => rules);
         }
 
-        // Whatever the filter's pattern type, each rule that it selects covers the resource with that name.
+        // Each selected rule covers the resource with the filter's name, for all pattern types.
         List<AclRule> covering = [];
         if (filter.Principal is { } one)
             foreach (ImmutableArray<AclRule> rules in Of(one).For(filter.ResourceType, name)) covering.AddRange(rules);
