@@ -14,7 +14,8 @@ internal sealed class AccountsNode : IDisposable
     {
         string folder = AppContext.BaseDirectory.Replace("Samples.Tests", "Accounts", StringComparison.Ordinal);
         string[] ports = ["--actor-ports", string.Join(',', actorPorts), "--broker-ports", string.Join(',', brokerPorts)];
-        _process = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(folder, "Accounts.dll"), "--node", $"{node}", .. ports])
+        string[] options = ["--node", $"{node}", .. ports, "--Logging:LogLevel:Default", "Warning"]; // A failed test shows the output.
+        _process = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(folder, "Accounts.dll"), .. options])
         {
             WorkingDirectory = _folder.FullName,
             RedirectStandardInput = true,
