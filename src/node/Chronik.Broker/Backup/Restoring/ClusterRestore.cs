@@ -213,7 +213,13 @@ internal sealed class ClusterRestore
     private async Task<RestoreResult> FollowTakeOverAsync(RestoreRequest request, LastOwner last)
     {
         await RequireOwnerStoppedAsync(request, last).ConfigureAwait(false);
-        if (!Logs!.AreLoaded) throw new ObjectStoreException("this node is still starting its partitions; nothing was done. Try again.");
+        if (!Logs!.AreLoaded)
+        {
+            throw new ObjectStoreException(
+                $"this node is still starting its partitions, such as those of {Logs.StartingTopic ?? "the metadata"}; "
+                + "nothing was done. Try again. If this lasts, look whether the disk is full.");
+        }
+
         if (!request.IsDry) last.ReplaceAfterTakeOver(_metadata.Image.ClusterId, Logs, _options!.Transfers, Stopping);
         return TakeOverResult(last.Owner.ClusterId, request.IsDry ? "would get" : "has");
     }

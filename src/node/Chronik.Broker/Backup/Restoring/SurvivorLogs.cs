@@ -9,7 +9,10 @@ namespace Chronik.Broker.Backup;
 internal sealed class SurvivorLogs(NodeContext node, LocalPartitions partitions)
 {
     /// <summary>False while a log may not show its last ranges yet. The plan is written only once, so it waits for them.</summary>
-    public bool AreLoaded => node.Metadata.IsLoaded && !node.Metadata.Image.Topics.Values.Where(HasCopy).Any(HasStartingReplica);
+    public bool AreLoaded => node.Metadata.IsLoaded && StartingTopic is null;
+
+    /// <summary>A topic that the plan waits for; null if there is none.</summary>
+    public string? StartingTopic => node.Metadata.Image.Topics.Values.Where(HasCopy).FirstOrDefault(HasStartingReplica)?.Name;
 
     /// <summary>None if this node has no replica.</summary>
     public IEnumerable<RemoteRange> RangesOf(PartitionId id) => (partitions.Find(id)?.PublishedView.Remote ?? RemoteLog.Empty).Listed;
