@@ -36,7 +36,8 @@ internal sealed class Bystander(SweepTable table, Target target) : IAsyncDisposa
     private Sample[] Repeat()
     {
         List<Sample> samples = [];
-        for (int number = 1; !_stop.Token.WaitHandle.WaitOne(1); number++) samples.AddRange(RunOnceAsync(number).GetAwaiter().GetResult());
+        for (int number = 1; !_stop.Token.IsCancellationRequested; number++)
+            samples.AddRange(RunOnceAsync(number).GetAwaiter().GetResult());
         return [.. samples];
     }
 }

@@ -44,12 +44,11 @@ internal sealed class Caller(Target target) : IAsyncDisposable
         for (long first = Stopwatch.GetTimestamp(); ; await Task.Delay(2))
         {
             double before = withMemory ? ResidentMemory.ResetMiB(target.Pid) : 0;
-            long start = Stopwatch.GetTimestamp();
             Answer answer = await CallAsync(step, round);
             if (!answer.IsRetriable && (answer.Failure is not null) == step.Has(Marks.Refused))
             {
                 double growth = withMemory ? Math.Max(0, ResidentMemory.PeakMiB(target.Pid) - before) : 0;
-                Sample sample = new(step, start, Stopwatch.GetTimestamp(), answer.Time, growth + answer.OwnMiB);
+                Sample sample = new(step, first, Stopwatch.GetTimestamp(), answer.Time, growth + answer.OwnMiB);
                 round.Remember(answer.Fields);
                 return sample;
             }

@@ -11,7 +11,8 @@ internal sealed class SweepRow(Step step)
 
     public SortedList<int, double> MiB { get; } = [];
 
-    public double BystanderMs { get; set; }
+    /// <summary>Null if the call was so short that the bystander had no request during it.</summary>
+    public double? BystanderMs { get; set; }
 
     public double Growth => Ms.Values[^1] / Ms.Values[0];
 
@@ -66,7 +67,7 @@ internal static class SweepReport
         yield return (row.Growth / allowed, $"takes {row.Growth:0.0} times as long on the large cluster: {row.Ms.Values[^1]:0.00} ms");
         yield return (row.MiB.Values[^1] / Math.Max(row.MiB.Values[0], NoiseMiB) / allowed,
             $"needs {row.MiB.Values[^1]:0} MiB on the large cluster, instead of {row.MiB.Values[0]:0}");
-        yield return (row.BystanderMs / BystanderMs, $"delays a bystander by {row.BystanderMs:0} ms");
+        yield return (row.BystanderMs / BystanderMs ?? 0, $"delays a bystander by {row.BystanderMs:0} ms");
         if (row.Step.Kind == CallKind.Command && !row.Step.Has(Marks.Long))
             yield return (row.Ms.Values[0] / CommandMs, $"takes {row.Ms.Values[0]:0} ms on the usual cluster");
         if (row.Speed is null) yield break;

@@ -15,8 +15,6 @@ internal sealed class SweepRun(SweepPlan plan, SweepTable table, Caller[] caller
 {
     private const int MostRounds = 600;
 
-    private readonly Random _seeds = new(plan.Seed);
-
     /// <summary>Runs <c>fill</c> or <c>time</c>. Returns 1 if a step has failed, and never because of a figure.</summary>
     public static async Task<int> RunAsync(string part, string planFile)
     {
@@ -26,7 +24,9 @@ internal sealed class SweepRun(SweepPlan plan, SweepTable table, Caller[] caller
         SweepRun run = new(plan, table, callers);
         List<SweepRow> rows = [];
         int code = 0;
-        foreach (Story story in table.Stories)
+
+        // The stories that only Chronik gets come last, because they would warm it for the others.
+        foreach (Story story in part == "time" ? [.. table.Stories.OrderByDescending(story => story.SuitsKafka)] : table.Stories)
         {
             try
             {
@@ -48,12 +48,15 @@ internal sealed class SweepRun(SweepPlan plan, SweepTable table, Caller[] caller
 
     private bool IsChosen(Step step) => step.IsTimed && Regex.IsMatch($"{step.Place} {step.Name}", plan.Only);
 
+    /// <summary>Each story has its own, because the number of rounds depends on the clock.</summary>
+    private Random SeedsOf(Story story) => new(plan.Seed ^ (table.Stories.IndexOf(story) << 20));
+
     private Caller[] CallersFor(Story story) => [.. callers.Where(caller => story.SuitsKafka || !caller.Target.IsKafka)];
 
     private async Task FillAsync(Story story, string count)
     {
         Console.Error.WriteLine($"{story.Steps[0].Place}: filling");
-        int seed = _seeds.Next();
+        int seed = SeedsOf(story).Next();
         foreach (Caller caller in CallersFor(story))
         {
             int rounds = new Round(table, caller.Target, 0, seed).Count(count);
@@ -65,14 +68,14 @@ internal sealed class SweepRun(SweepPlan plan, SweepTable table, Caller[] caller
     private async Task<SweepRow[]> MeasureAsync(Story story)
     {
         Console.Error.WriteLine($"{story.Steps[0].Place}: {story.Steps.First(step => step.IsTimed).Name}");
-        Caller[] turns = CallersFor(story);
+        (Caller[] turns, Random seeds) = (CallersFor(story), SeedsOf(story));
         List<(Target Target, int Round, Sample Sample)> samples = [];
         TimeSpan length = TimeSpan.FromSeconds(plan.Seconds * turns.Length);
         int rounds = 0;
         for (Stopwatch time = Stopwatch.StartNew(); rounds < plan.LeastRounds || (rounds < MostRounds && time.Elapsed < length); rounds++)
         {
-            int seed = _seeds.Next();
-            _seeds.Shuffle(turns);
+            int seed = seeds.Next();
+            seeds.Shuffle(turns);
             foreach (Caller caller in turns)
             {
                 Sample[] round = await caller.RunAsync(story, new Round(table, caller.Target, rounds, seed));
@@ -88,21 +91,23 @@ internal sealed class SweepRun(SweepPlan plan, SweepTable table, Caller[] caller
             (times.Key.Target.IsKafka ? row.KafkaMs : row.Ms)[times.Key.Target.Scale] = times.Order().ElementAt(times.Count() / 2);
         }
 
-        foreach (Caller caller in callers.Where(one => !one.Target.IsKafka)) await WatchAsync(story, caller, rounds, rows);
+        int last = seeds.Next();
+        foreach (Caller caller in callers.Where(one => !one.Target.IsKafka))
+            await WatchAsync(story, caller, new Round(table, caller.Target, rounds, last), rows);
         return [.. rows.Values];
     }
 
-    private async Task WatchAsync(Story story, Caller caller, int number, Dictionary<Step, SweepRow> rows)
+    private async Task WatchAsync(Story story, Caller caller, Round round, Dictionary<Step, SweepRow> rows)
     {
         await using Bystander bystander = await Bystander.StartAsync(table, caller.Target);
-        Sample[] samples = await caller.RunAsync(story, new Round(table, caller.Target, number, _seeds.Next()), withMemory: true);
+        Sample[] samples = await caller.RunAsync(story, round, withMemory: true);
         Sample[] waits = await bystander.StopAsync();
         foreach (Sample sample in samples.Where(one => one.Step.IsTimed))
         {
             SweepRow row = rows[sample.Step];
             row.MiB[caller.Target.Scale] = sample.MiB;
             row.BystanderMs = waits.Where(wait => wait.Start < sample.End && wait.End > sample.Start)
-                .Select(wait => wait.Time.TotalMilliseconds).Append(row.BystanderMs).Max();
+                .Select(wait => (double?)Stopwatch.GetElapsedTime(wait.Start, wait.End).TotalMilliseconds).Append(row.BystanderMs).Max();
         }
     }
 }
