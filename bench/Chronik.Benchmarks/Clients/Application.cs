@@ -33,7 +33,7 @@ internal sealed class Application(string name, string queries, IHost host) : IAs
 
     public static Task StopAsync(IActorRef[] actors) => Task.WhenAll(actors.Select(actor => actor.GracefulStop(Machine.Timeout)));
 
-    public Task<IActorRef> OpenAsync(string id, int events) => Writer.OpenAsync(_system, id, events);
+    public Task<IActorRef> OpenAsync(string id, int events) => Writers.OpenAsync(_system, id, events);
 
     public Task<IActorRef[]> OpenAllAsync(string prefix, int actors, int events = 0) =>
         Task.WhenAll(Enumerable.Range(0, actors).Select(number => OpenAsync($"{prefix}{number}", events)));

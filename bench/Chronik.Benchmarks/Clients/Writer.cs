@@ -31,14 +31,6 @@ internal sealed class Writer(string id, int expected, TaskCompletionSource<IActo
 
     public override string PersistenceId => id;
 
-    /// <summary>Starts an actor, and waits until it has recovered that many events.</summary>
-    public static Task<IActorRef> OpenAsync(ActorSystem system, string id, int events)
-    {
-        TaskCompletionSource<IActorRef> recovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        system.ActorOf(Props.Create<Writer>(id, events, recovered));
-        return recovered.Task;
-    }
-
     protected override void OnRecover(object message)
     {
         if (message is not RecoveryCompleted) _replayed++;
@@ -65,4 +57,15 @@ internal sealed class Writer(string id, int expected, TaskCompletionSource<IActo
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) => _write!.TrySetException(cause);
 
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) => _write!.TrySetException(cause);
+}
+
+internal static class Writers
+{
+    /// <summary>Starts an actor, and waits until it has recovered that many events.</summary>
+    public static Task<IActorRef> OpenAsync(ActorSystem system, string id, int events)
+    {
+        TaskCompletionSource<IActorRef> recovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        system.ActorOf(Props.Create<Writer>(id, events, recovered));
+        return recovered.Task;
+    }
 }

@@ -96,13 +96,13 @@ internal sealed class ActorCalls(IHost host) : IAsyncDisposable
     /// <summary>A new actor writes events, which have its id as their tag.</summary>
     private async Task<TimeSpan> PersistAsync(string id, int events)
     {
-        IActorRef writer = await Writer.OpenAsync(_system, id, 0);
+        IActorRef writer = await Writers.OpenAsync(_system, id, 0);
         TimeSpan time = await Machine.TimeAsync(() => new Write(events, together: 100, tag: id).SendTo(writer));
         _system.Stop(writer);
         return time;
     }
 
-    private async Task RecoverAsync(string id, int events) => _system.Stop(await Writer.OpenAsync(_system, id, events));
+    private async Task RecoverAsync(string id, int events) => _system.Stop(await Writers.OpenAsync(_system, id, events));
 
     private sealed class Reader : ReceiveActor
     {

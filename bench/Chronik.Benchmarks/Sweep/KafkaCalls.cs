@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Diagnostics;
 using System.Globalization;
+using System.Reflection;
 using System.Text;
 using Chronik.Load;
 using Chronik.Protocol;
@@ -51,7 +52,7 @@ internal sealed class KafkaCalls(Target target) : IDisposable
                 foreach (object item in items) AddFields(name, item, fields);
                 break;
             default:
-                foreach (var field in value.GetType().GetProperties().Where(one => one.CanWrite))
+                foreach (PropertyInfo field in value.GetType().GetProperties().Where(one => one.CanWrite))
                     AddFields(field.Name, field.GetValue(value), fields);
                 break;
         }

@@ -54,10 +54,13 @@ internal static class SweepReport
 
         Console.WriteLine($"\nSeed {plan.Seed}. A small write and its sync take {plan.SyncMs:0.00} ms.");
         Console.WriteLine("The gaps, as multiples of their goals:\n");
-        foreach (var gap in rows.SelectMany(row => GoalsOf(row, plan.SyncMs).Select(goal => (row.Step, goal.Factor, goal.Text)))
-            .Where(gap => gap.Factor > 1).OrderByDescending(gap => gap.Factor))
+        foreach (string line in from row in rows
+                                from goal in GoalsOf(row, plan.SyncMs)
+                                where goal.Factor > 1
+                                orderby goal.Factor descending
+                                select $"- {goal.Factor:0.0}: {row.Step.Name} ({row.Step.Place}) {goal.Text}")
         {
-            Console.WriteLine($"- {gap.Factor:0.0}: {gap.Step.Name} ({gap.Step.Place}) {gap.Text}");
+            Console.WriteLine(line);
         }
     }
 

@@ -84,7 +84,8 @@ internal sealed class SweepRun(SweepPlan plan, SweepTable table, Caller[] caller
         }
 
         Dictionary<Step, SweepRow> rows = story.Steps.Where(step => step.IsTimed).ToDictionary(step => step, step => new SweepRow(step));
-        foreach (var times in samples.Where(one => one.Round >= rounds / 2 && one.Sample.Step.IsTimed)
+        foreach (IGrouping<(Step Step, Target Target), double> times in samples
+            .Where(one => one.Round >= rounds / 2 && one.Sample.Step.IsTimed)
             .GroupBy(one => (one.Sample.Step, one.Target), one => one.Sample.Time.TotalMilliseconds))
         {
             SweepRow row = rows[times.Key.Step];
