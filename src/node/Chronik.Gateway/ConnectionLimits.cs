@@ -23,8 +23,8 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
     private readonly Lock _lock = new();
     private readonly Dictionary<string, int> _openByHost = []; // The number of open connections.
     private readonly LogLimiter _addressWarnings = new(services.Time, TimeSpan.FromMinutes(1));
+    private readonly LogLimiter _fullWarnings = new(services.Time, TimeSpan.FromMinutes(1));
     private long _openBytes;
-    private bool _hasWarnedFull; // True after the warning, until there is room again.
 
     private ConnectionSettings Settings => services.Settings.Connections;
 
@@ -75,7 +75,7 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
     private bool IsExempt(ConnectionContext connection) => connection.Features.Get<InProcess>() is not null
         || (Settings.ExemptListener is { } exempt && connection.Features.Get<ListenerInfo>()?.Name == exempt);
 
-    /// <summary>Whether the node has more connections than its lowest limit allows. Logs a warning when that begins.</summary>
+    /// <summary>Whether the node has more connections than its lowest limit allows. Warns once a minute for each limit.</summary>
     private bool IsFull(ConnectionContext connection, long open, bool hasMemory)
     {
         int max = services.Limits.MaxConnections;
@@ -83,13 +83,8 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
         if (files?.Invoke() is { } maxByFiles && maxByFiles < lowest.Max) lowest = new("ulimit -n", maxByFiles, openFiles);
         if (Settings.Max < lowest.Max && !IsExempt(connection)) lowest = new("max.connections", Settings.Max, Settings.Max);
         if (!hasMemory && open <= lowest.Max) lowest = new("a quarter of the heap", (int)open - 1, services.Limits.ConnectionMemory);
-        if (open <= lowest.Max)
-        {
-            if (_hasWarnedFull) Volatile.Write(ref _hasWarnedFull, false);
-            return false;
-        }
-
-        if (!Interlocked.Exchange(ref _hasWarnedFull, true))
+        if (open <= lowest.Max) return false;
+        if (_fullWarnings.Allows(lowest.Key))
             Log.TooManyConnections(services.Log, connection.RemoteEndPoint, lowest.Max, lowest.Key, lowest.Limit);
         return true;
     }

@@ -39,6 +39,21 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
+    public async Task A_node_that_is_full_again_and_again_warns_once()
+    {
+        await using GatewayHost host = await StartAsync(new ConnectionSettings { Max = 1 });
+        for (int turn = 0; turn < 3; turn++)
+        {
+            await Eventually.TrueAsync(() => host.Services.Metrics.Connections == 0, "the others were gone");
+            using KafkaClient only = await host.ConnectAsync();
+            await AssertServedAsync(only);
+            await AssertRefusedAsync(host);
+        }
+
+        Assert.Single(host.Log.All, line => line.Contains("connections are open", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task An_address_may_have_another_limit()
     {
         ConnectionSettings settings = new() { MaxPerAddress = 0, Overrides = new Dictionary<string, int> { ["127.0.0.1"] = 2 } };

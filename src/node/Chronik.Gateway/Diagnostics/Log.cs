@@ -19,7 +19,7 @@ internal static partial class Log
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "closing {Remote}: {Most} connections are open, all that {Key} = {Limit} allows; not repeated until there are fewer")]
+        Message = "closing {Remote}: {Most} connections are open, all that {Key} = {Limit} allows; said once a minute")]
     public static partial void TooManyConnections(ILogger log, EndPoint? remote, int most, string key, long limit);
 
     [LoggerMessage(
